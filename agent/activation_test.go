@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func (t *testEnv) stopGuard(isMasked bool) {
@@ -45,7 +46,7 @@ func TestNoRoleWithoutGuard(t *testing.T) {
 		c.nodes["n2"].stopGuard(true)
 		c.nodes["n2"].waitStatus("the problem", reportsProblem("systemctl start cssc-guard"))
 		c.waitRole("n3", levels.RoleVice)
-		_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
+		_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
 		if !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), names.GuardUnit) {
 			t.Errorf("switchover to a node without a guard = %v, want a refusal that names the guard", err)
 		}
@@ -163,7 +164,7 @@ func TestDemoteStopsFormerMembers(t *testing.T) {
 		time.Sleep(time.Second)
 	}
 	switchover := func(c *cluster) {
-		if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover}); err != nil {
+		if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationSwitchover}); err != nil {
 			c.t.Error(err)
 		}
 	}

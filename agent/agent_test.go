@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestEmptyNodeComesUpAsMaster checks that a node without services becomes master, sends READY=1 before any sequence,
@@ -45,7 +46,7 @@ func TestInitRunsLevelByLevel(t *testing.T) {
 		w.addMember("init-2", "c.service")
 		w.addMember("master-2", "m.service")
 		w.addMember("init-last", "z.service")
-		w.config.Levels.Components = map[string]levels.ComponentConfig{"naming": {Required: []levels.Position{at("init:1")}}}
+		w.config.Levels.Components = map[string]machine.ComponentConfig{"naming": {Required: []levels.Position{at("init:1")}}}
 		r := w.startAgent()
 		w.waitStatus("waiting for naming", func(s *levels.Status) bool { return s.Run != nil && s.Run.Phase == levels.PhaseWaiting })
 		w.register(":1.5", &component{name: "naming", takes: time.Second}, "init:1", "init:last")
@@ -107,7 +108,7 @@ func TestShutdownEndsAsAsked(t *testing.T) {
 				r := w.startAgent()
 				w.register(":1.5", &component{name: "naming"}, "shut:0")
 				w.waitUp()
-				if _, _, err := r.agent.Operation(t.Context(), levels.OperationRequested{Kind: levels.OperationShutdown, Mode: mode, By: "uid 0"}); err != nil {
+				if _, _, err := r.agent.Operation(t.Context(), machine.OperationRequested{Kind: levels.OperationShutdown, Mode: mode, By: "uid 0"}); err != nil {
 					t.Fatal(err)
 				}
 				w.waitStatus("the ending", func(*levels.Status) bool { return strings.Contains(w.serviceLog(), "end ") })
@@ -131,7 +132,7 @@ func TestNobootAndBack(t *testing.T) {
 		w.addMember("init-1", "a.service")
 		r := w.startAgent()
 		w.waitUp()
-		if _, _, err := r.agent.Operation(t.Context(), levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "uid 0"}); err != nil {
+		if _, _, err := r.agent.Operation(t.Context(), machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "uid 0"}); err != nil {
 			t.Fatal(err)
 		}
 		w.waitStatus("down", func(s *levels.Status) bool { return s.State == levels.StateDown })
@@ -139,7 +140,7 @@ func TestNobootAndBack(t *testing.T) {
 		if got := r.agent.Status(); got.State != levels.StateDown || got.Role == levels.RoleMaster {
 			t.Errorf("state %s role %s five minutes later, want down and no role", got.State, got.Role)
 		}
-		if _, _, err := r.agent.Operation(t.Context(), levels.OperationRequested{Kind: levels.OperationStart, By: "uid 0"}); err != nil {
+		if _, _, err := r.agent.Operation(t.Context(), machine.OperationRequested{Kind: levels.OperationStart, By: "uid 0"}); err != nil {
 			t.Fatal(err)
 		}
 		status := w.waitUp()
@@ -181,7 +182,7 @@ func TestAnnouncedShutdownCancelsInit(t *testing.T) {
 		t := w.t
 		w.addMember("init-0", "a.service")
 		w.addMember("init-2", "c.service")
-		w.config.Levels.Components = map[string]levels.ComponentConfig{"naming": {Required: []levels.Position{at("init:1")}}}
+		w.config.Levels.Components = map[string]machine.ComponentConfig{"naming": {Required: []levels.Position{at("init:1")}}}
 		r := w.startAgent()
 		w.waitStatus("waiting", func(s *levels.Status) bool { return s.Run != nil && s.Run.Phase == levels.PhaseWaiting })
 		w.announce(levels.ModeReboot)
@@ -260,7 +261,7 @@ func TestFailedEndingIsAProblem(t *testing.T) {
 		w.endingFails = errors.New("nobody answers")
 		r := w.startAgent()
 		w.waitUp()
-		if _, _, err := r.agent.Operation(t.Context(), levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot, By: "uid 0"}); err != nil {
+		if _, _, err := r.agent.Operation(t.Context(), machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot, By: "uid 0"}); err != nil {
 			t.Fatal(err)
 		}
 		w.waitStatus("the problem", func(s *levels.Status) bool {
@@ -276,10 +277,10 @@ func TestLockAndUnlockOfASingleNode(t *testing.T) {
 		t := w.t
 		r := w.startAgent()
 		w.waitUp()
-		if _, _, err := r.agent.Operation(t.Context(), levels.OperationRequested{Kind: levels.OperationDisqualify, By: "uid 0"}); !errors.Is(err, levels.ErrRefused) {
+		if _, _, err := r.agent.Operation(t.Context(), machine.OperationRequested{Kind: levels.OperationDisqualify, By: "uid 0"}); !errors.Is(err, levels.ErrRefused) {
 			t.Errorf("lock of the only node = %v, want ErrRefused", err)
 		}
-		if _, _, err := r.agent.Operation(t.Context(), levels.OperationRequested{Kind: levels.OperationDisqualify, Force: true, By: "uid 0"}); err != nil {
+		if _, _, err := r.agent.Operation(t.Context(), machine.OperationRequested{Kind: levels.OperationDisqualify, Force: true, By: "uid 0"}); err != nil {
 			t.Fatal(err)
 		}
 		w.waitStatus("offline", func(s *levels.Status) bool { return s.Role == levels.RoleOffline && s.Run == nil })
@@ -290,7 +291,7 @@ func TestLockAndUnlockOfASingleNode(t *testing.T) {
 		if durable, err := w.newStore().LoadDurable(); err != nil || durable.Qualified {
 			t.Errorf("durable = %+v, %v; want it disqualified", durable, err)
 		}
-		if _, _, err := r.agent.Operation(t.Context(), levels.OperationRequested{Kind: levels.OperationQualify, By: "uid 0"}); err != nil {
+		if _, _, err := r.agent.Operation(t.Context(), machine.OperationRequested{Kind: levels.OperationQualify, By: "uid 0"}); err != nil {
 			t.Fatal(err)
 		}
 		w.waitStatus("master again", func(s *levels.Status) bool { return s.Role == levels.RoleMaster && s.Term == 2 && s.Run == nil })
@@ -349,7 +350,7 @@ func TestChangesDuringARunShareAReading(t *testing.T) {
 		w.register(":1.5", &component{name: "slow", takes: time.Second}, "shut:1")
 		w.waitUp()
 		time.Sleep(2 * resync.BusyInterval)
-		if _, _, err := r.agent.Operation(w.t.Context(), levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "uid 0"}); err != nil {
+		if _, _, err := r.agent.Operation(w.t.Context(), machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "uid 0"}); err != nil {
 			t.Fatal(err)
 		}
 		w.waitStatus("the run", func(s *levels.Status) bool { return s.Run != nil && s.Run.Sequence == levels.Shut })
@@ -413,8 +414,8 @@ func TestFailedMemberIsReportedAndRestarted(t *testing.T) {
 			t.Errorf("the failure was reported after %v, want soon after the run", took)
 		}
 		w.mu.Lock()
-		reported := slices.ContainsFunc(w.notices, func(action levels.Action) bool {
-			failed, ok := action.(levels.ReportFailed)
+		reported := slices.ContainsFunc(w.notices, func(action machine.Action) bool {
+			failed, ok := action.(machine.ReportFailed)
 
 			return ok && failed.Run == 0 && failed.Participant.Name == "db.service"
 		})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -233,7 +234,7 @@ func TestLastMajorityElectsAgain(t *testing.T) {
 		h.cut("n2")
 		time.Sleep(10 * testLease)
 		h.powerOff("n3")
-		c.request("n1", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModePoweroff, Force: true})
+		c.request("n1", machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModePoweroff, Force: true})
 		h.run("n1 is off", func() bool { return h.off["n1"] })
 		h.boot("n1", "n3")
 		time.Sleep(time.Minute)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestReloadReadsTheKeyring checks that a bad keyring changes nothing, and that the agent restarts for new keys.
@@ -302,7 +303,7 @@ func TestOneNodeBecomesThree(t *testing.T) {
 			if _, err := w.agent.Join(c.t.Context(), join); !errors.Is(err, levels.ErrRefused) {
 				t.Fatalf("join of a node that serves: %v, want it refused", err)
 			}
-			if _, _, err := w.agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "test"}); err != nil {
+			if _, _, err := w.agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "test"}); err != nil {
 				t.Fatal(err)
 			}
 			w.waitStatus("it is down", func(s *levels.Status) bool { return s.State == levels.StateDown })
@@ -311,7 +312,7 @@ func TestOneNodeBecomesThree(t *testing.T) {
 			}
 			c.restarted(id)
 			w.waitStatus("it is back", func(s *levels.Status) bool { return s.State == levels.StateDown })
-			if _, _, err := w.agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationStart, By: "test"}); err != nil {
+			if _, _, err := w.agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationStart, By: "test"}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -329,7 +330,7 @@ func TestOneNodeBecomesThree(t *testing.T) {
 			t.Errorf("the units of n1 saw %q after %q, want nothing new", after, before)
 		}
 		c.requireSingleMaster(10 * testLease)
-		if _, _, err := c.nodes["n3"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "test"}); err != nil {
+		if _, _, err := c.nodes["n3"].agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "test"}); err != nil {
 			t.Fatal(err)
 		}
 		c.nodes["n3"].waitStatus("it is down", func(s *levels.Status) bool { return s.State == levels.StateDown })

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func TestPlanKeepsTheMajority(t *testing.T) {
@@ -48,7 +49,7 @@ func TestSilentNodeIsRemovedWithItsPermit(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		c.nodes["n3"].register(":1.5", &component{name: "data", takes: 5 * testLease}, "shut:0")
-		c.request("n3", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
+		c.request("n3", machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
 		c.killAgent("n3")
 		for c.clientStatus("n1").Nodes[2].Alive {
 			time.Sleep(testLease / 20)

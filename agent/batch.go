@@ -6,6 +6,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // processBatch saves one batch of events, steps the levels with them, and performs the actions. The order is the contract: nothing
@@ -42,11 +43,11 @@ func (l *loop) processBatch(now levels.Instant) {
 }
 
 // loggedEvents gives the events of a batch the form that a replay sees, and returns those that belong in the boot log.
-func (l *loop) loggedEvents(batch []core.Request) []levels.Event {
-	events := make([]levels.Event, 0, len(batch))
+func (l *loop) loggedEvents(batch []core.Request) []machine.Event {
+	events := make([]machine.Event, 0, len(batch))
 	for i := range batch {
 		next := &batch[i]
-		if operation, ok := next.Event.(levels.OperationRequested); ok && operation.DryRun {
+		if operation, ok := next.Event.(machine.OperationRequested); ok && operation.DryRun {
 			continue
 		}
 		if len(next.Waiters) == 0 { // Ask has normalized the requests
@@ -61,7 +62,7 @@ func (l *loop) loggedEvents(batch []core.Request) []levels.Event {
 }
 
 // stepLevels refuses the requests of a batch that could not be saved. It steps the observations anyway, because those have happened.
-func (l *loop) stepLevels(now levels.Instant, batch []core.Request, unsaved error) (responses []core.Response, actions []levels.Action) {
+func (l *loop) stepLevels(now levels.Instant, batch []core.Request, unsaved error) (responses []core.Response, actions []machine.Action) {
 	responses = make([]core.Response, len(batch))
 	for i := range batch {
 		next := &batch[i]
@@ -80,14 +81,14 @@ func (l *loop) stepLevels(now levels.Instant, batch []core.Request, unsaved erro
 	return responses, actions
 }
 
-func (l *loop) noteStep(next *core.Request, result levels.Result) {
+func (l *loop) noteStep(next *core.Request, result machine.Result) {
 	if !l.Startup.MustResume() { // else a deadline that passed without an agent would fail its participant
 		l.wake = result.Wake
 	}
 	switch event := next.Event.(type) {
-	case levels.MembersObserved:
+	case machine.MembersObserved:
 		l.Units.SetMembers(event.Members, event.Missing)
-	case levels.TaskFinished:
+	case machine.TaskFinished:
 		if l.View.Syncing { // the started units are now observed
 			l.Resync.Request()
 		}

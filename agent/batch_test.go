@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // slowStart is a systemd with slow starts and immediate stops.
@@ -20,14 +21,14 @@ type slowStart struct {
 	seen chan string // never full
 }
 
-func (u slowStart) Start(context.Context, levels.StartUnits, func(levels.Member)) ([]levels.Member, error) {
+func (u slowStart) Start(context.Context, machine.StartUnits, func(levels.Member)) ([]levels.Member, error) {
 	time.Sleep(time.Second)
 	u.seen <- "started"
 
 	return nil, nil
 }
 
-func (u slowStart) Stop(context.Context, levels.StopUnits) ([]levels.Member, error) {
+func (u slowStart) Stop(context.Context, machine.StopUnits) ([]levels.Member, error) {
 	u.seen <- "stopped"
 
 	return nil, nil
@@ -49,11 +50,11 @@ func TestEmptyPlainTargetsKeepTheirOrder(t *testing.T) {
 				l := New(Options{Ports: Ports{Units: units}}).loop
 				l.Units.Members = map[levels.Target][]string{levels.ReadyTarget(): c.members}
 				l.Shared.Config.Store(&config.Config{})
-				l.startUnits(levels.StartUnits{Target: levels.ReadyTarget()})
+				l.startUnits(machine.StartUnits{Target: levels.ReadyTarget()})
 				synctest.Wait()
-				l.Units.Stop(levels.StopUnits{Target: levels.ReadyTarget()})
+				l.Units.Stop(machine.StopUnits{Target: levels.ReadyTarget()})
 				synctest.Wait()
-				l.startUnits(levels.StartUnits{Target: levels.ReadyTarget()})
+				l.startUnits(machine.StartUnits{Target: levels.ReadyTarget()})
 				l.Tasks.Wait()
 				close(units.seen)
 				if got := drained(units.seen); !slices.Equal(got, c.want) {
@@ -88,7 +89,7 @@ func TestResyncWaitsForEmptyPlainTargets(t *testing.T) {
 		l := New(Options{Ports: Ports{Units: units, System: silentSystem{}}}).loop
 		l.Startup.AcceptsRequests, l.View = true, &levels.View{}
 		l.Shared.Config.Store(&config.Config{})
-		l.startUnits(levels.StartUnits{Target: levels.PlainTarget("spare")})
+		l.startUnits(machine.StartUnits{Target: levels.PlainTarget("spare")})
 		l.startResync(0)
 		l.Tasks.Wait()
 		close(units.seen)
@@ -104,13 +105,13 @@ func TestEmptyPlainTargetIsDelayed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		units := &recordedOrders{}
 		l := New(Options{Ports: Ports{Units: units}}).loop
-		l.Levels = levels.New(levels.Options{})
+		l.Levels = machine.New(machine.Options{})
 		l.Shared.Config.Store(&config.Config{})
 		began := time.Now()
 		for _, role := range []levels.Role{levels.RoleSpare, levels.RoleVice} {
-			l.startUnits(levels.StartUnits{Target: levels.PlainTarget(role.String())})
+			l.startUnits(machine.StartUnits{Target: levels.PlainTarget(role.String())})
 			if role == levels.RoleSpare {
-				l.Units.Stop(levels.StopUnits{Target: levels.PlainTarget(role.String())})
+				l.Units.Stop(machine.StopUnits{Target: levels.PlainTarget(role.String())})
 			}
 		}
 		l.Tasks.Wait()
@@ -118,17 +119,17 @@ func TestEmptyPlainTargetIsDelayed(t *testing.T) {
 			t.Errorf("systemd was asked to %q after %v, want \"start vice\" after %v", got, time.Since(began), emptyTargetDelay)
 		}
 		began = time.Now()
-		l.Units.Stop(levels.StopUnits{Target: levels.PlainTarget("vice")})
-		l.startUnits(levels.StartUnits{Target: levels.PlainTarget("master")})
-		l.startUnits(levels.StartUnits{Target: levels.ReadyTarget()})
+		l.Units.Stop(machine.StopUnits{Target: levels.PlainTarget("vice")})
+		l.startUnits(machine.StartUnits{Target: levels.PlainTarget("master")})
+		l.startUnits(machine.StartUnits{Target: levels.ReadyTarget()})
 		l.Tasks.Wait()
 		if got := units.text(); got != "start vice, stop vice, start master, start ready" || time.Since(began) != emptyTargetDelay {
 			t.Errorf("systemd was asked to %q after %v", got, time.Since(began))
 		}
 		// A new member is stopped, and its target does not start afterwards.
-		l.startUnits(levels.StartUnits{Target: levels.PlainTarget("spare")})
+		l.startUnits(machine.StartUnits{Target: levels.PlainTarget("spare")})
 		l.Units.Members = map[levels.Target][]string{levels.PlainTarget("spare"): {"a.service"}}
-		l.Units.Stop(levels.StopUnits{Target: levels.PlainTarget("spare")})
+		l.Units.Stop(machine.StopUnits{Target: levels.PlainTarget("spare")})
 		l.Tasks.Wait()
 		if got := units.text(); got != "start vice, stop vice, start master, start ready, stop spare" {
 			t.Errorf("systemd was asked to %q", got)
@@ -159,11 +160,11 @@ func (r *recordedOrders) text() string {
 	return strings.Join(r.said, ", ")
 }
 
-func (r *recordedOrders) Start(_ context.Context, action levels.StartUnits, _ func(levels.Member)) ([]levels.Member, error) {
+func (r *recordedOrders) Start(_ context.Context, action machine.StartUnits, _ func(levels.Member)) ([]levels.Member, error) {
 	return r.say("start", action.Target)
 }
 
-func (r *recordedOrders) Stop(_ context.Context, action levels.StopUnits) ([]levels.Member, error) {
+func (r *recordedOrders) Stop(_ context.Context, action machine.StopUnits) ([]levels.Member, error) {
 	return r.say("stop", action.Target)
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -28,9 +29,9 @@ type echoBus struct {
 	once    sync.Once
 }
 
-func (e *echoBus) Invoke(call levels.Invoke) error {
+func (e *echoBus) Invoke(call machine.Invoke) error {
 	e.done.Go(func() {
-		for e.agent.Done(context.Background(), levels.CallbackDone{Tag: call.Tag, Client: call.Registration.Client, OK: true}) != nil {
+		for e.agent.Done(context.Background(), machine.CallbackDone{Tag: call.Tag, Client: call.Registration.Client, OK: true}) != nil {
 			continue // the inbox is full
 		}
 	})
@@ -38,8 +39,8 @@ func (e *echoBus) Invoke(call levels.Invoke) error {
 	return nil
 }
 
-func (e *echoBus) NotifyCanceled(levels.NotifyCanceled) {}
-func (e *echoBus) Publish(status *levels.Status, _ []levels.Action) {
+func (e *echoBus) NotifyCanceled(machine.NotifyCanceled) {}
+func (e *echoBus) Publish(status *levels.Status, _ []machine.Action) {
 	e.publish.Add(1)
 	if status.Ready {
 		e.once.Do(func() { close(e.ready) })
@@ -81,11 +82,11 @@ func (idleUnits) Members(context.Context) (map[levels.Target][]string, error) {
 	return map[levels.Target][]string{}, nil
 }
 
-func (idleUnits) Start(context.Context, levels.StartUnits, func(levels.Member)) ([]levels.Member, error) {
+func (idleUnits) Start(context.Context, machine.StartUnits, func(levels.Member)) ([]levels.Member, error) {
 	return nil, nil
 }
 
-func (idleUnits) Stop(context.Context, levels.StopUnits) ([]levels.Member, error) { return nil, nil }
+func (idleUnits) Stop(context.Context, machine.StopUnits) ([]levels.Member, error) { return nil, nil }
 
 func (i idleUnits) Changed() <-chan struct{}                                     { return i.silence }
 func (idleUnits) Reloads() <-chan bool                                           { return nil }
@@ -105,7 +106,7 @@ func (idleUnits) Probe(context.Context, string, bool) (bool, string, error)     
 
 func (idleUnits) StartedResources(context.Context, []string) ([]string, error) { return nil, nil }
 
-func (idleUnits) WatchProgress(levels.TaskID, func(levels.TaskProgressed)) func() { return func() {} }
+func (idleUnits) WatchProgress(levels.TaskID, func(machine.TaskProgressed)) func() { return func() {} }
 
 func (idleUnits) TypedUnstartable(context.Context, []string) ([]levels.Problem, error) {
 	return nil, nil
@@ -150,9 +151,9 @@ func (c *countingStore) Append(events []store.LoggedEvent) error {
 // startEcho starts an agent whose init waits at level 1 for the component "last". register adds a callback.
 func startEcho(tb testing.TB) (bus *echoBus, register func(name string, level levels.Level), stop func()) {
 	tb.Helper()
-	c := config.Config{Levels: levels.DefaultConfig("n1")}
+	c := config.Config{Levels: machine.DefaultConfig("n1")}
 	c.Levels.Sequences[levels.Init].LevelRange.Top = levels.MaxLevel
-	c.Levels.Components = map[string]levels.ComponentConfig{"last": {Required: []levels.Position{{Sequence: levels.Init, Level: 1}}}}
+	c.Levels.Components = map[string]machine.ComponentConfig{"last": {Required: []levels.Position{{Sequence: levels.Init, Level: 1}}}}
 	counted := &countingStore{Store: store.New(store.Options{RunDir: tb.TempDir(), StateDir: tb.TempDir(), Incarnation: "b", HistoryRuns: 1})}
 	bus, ready := &echoBus{store: counted, ready: make(chan struct{})}, make(chan struct{})
 	start := time.Now()

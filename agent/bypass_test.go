@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestSystemShutdownRunsOnlyCallbacks checks that a shutdown only invokes callbacks while systemd stops all units: on a
 // running node, during another shutdown, and after a restart of the agent.
 func TestSystemShutdownRunsOnlyCallbacks(t *testing.T) {
-	request := levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot, By: "uid 0"}
+	request := machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot, By: "uid 0"}
 	ask := func(w *testEnv, r *agentProcess) {
 		w.t.Helper()
 		if _, _, err := r.agent.Operation(w.t.Context(), request); err != nil {

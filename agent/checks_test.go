@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // fakeChecker reports one state for every order, on each heartbeat.
@@ -171,7 +172,7 @@ func TestStandbyMustNotAnswerOnACheckedPort(t *testing.T) {
 		isReported := slices.ContainsFunc(c.nodes["n2"].agent.Status().Problems, func(text string) bool {
 			return strings.Contains(text, "outside its unit")
 		})
-		_, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", DryRun: true})
+		_, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", DryRun: true})
 		if !isReported || !errors.Is(err, levels.ErrRefused) {
 			t.Errorf("the process is reported: %t; the switchover: %v", isReported, err)
 		}
@@ -236,7 +237,7 @@ func TestStandbyWithoutAVerdictPromisesNoFailover(t *testing.T) {
 				c.t.Cleanup(checker.tasks.Wait)
 				w.dialChecker = checker.dial
 				w.config.Checks = []config.HealthCheck{{Name: "db", Kind: config.CheckCommand, Weight: levels.CheckMajor}}
-				w.config.Levels.Recovery.Checks = map[string]levels.CheckTiming{"db": {PassesOnOne: want.isOfOneNode}}
+				w.config.Levels.Recovery.Checks = map[string]machine.CheckTiming{"db": {PassesOnOne: want.isOfOneNode}}
 			}
 		})
 	}

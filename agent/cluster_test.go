@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -241,7 +242,7 @@ func TestLockHandsOver(t *testing.T) {
 		c.waitFormed()
 		time.Sleep(time.Second) // until the new master grants permits
 		begin := time.Now()
-		if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationDisqualify, By: "test"}); err != nil {
+		if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationDisqualify, By: "test"}); err != nil {
 			t.Fatal(err)
 		}
 		c.waitRole("n2", levels.RoleMaster)

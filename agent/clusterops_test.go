@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // hardware boots the nodes of a cluster again after a reboot, and keeps them off after a poweroff.
@@ -133,7 +134,7 @@ func TestClusterShutdownEndsInOrder(t *testing.T) {
 		c.waitPermits()
 		m := c.machines()
 		c.nodes["n1"].register(":1.5", &component{name: "data", takes: 5 * testLease}, "demote:0")
-		id, err := c.requestOn("n3", "", levels.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModePoweroff, Reason: "move"})
+		id, err := c.requestOn("n3", "", machine.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModePoweroff, Reason: "move"})
 		if err != nil || id < remoteBase {
 			t.Fatalf("asked on n3: %d, %v", id, err)
 		}
@@ -172,7 +173,7 @@ func TestClusterShutdownWithReboot(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		m := c.machines()
-		if _, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationClusterShutdown}); err != nil {
+		if _, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationClusterShutdown}); err != nil {
 			t.Fatal(err)
 		}
 		m.run("all have gone down", func() bool { return len(m.down) == 3 })
@@ -196,7 +197,7 @@ func TestPlanWarnsIfTheNodeCannotLeadAgain(t *testing.T) {
 		time.Sleep(2 * time.Second) // until the master grants permits
 		h := c.machines()
 		lastLine := func(kind levels.OperationKind) string {
-			_, plan, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: kind, Mode: levels.ModeReboot, DryRun: true})
+			_, plan, err := c.nodes["n1"].agent.Operation(c.t.Context(), machine.OperationRequested{Kind: kind, Mode: levels.ModeReboot, DryRun: true})
 			if err != nil {
 				c.t.Fatal(err)
 			}
@@ -228,11 +229,11 @@ func TestRollingReboot(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		m := c.machines()
-		_, plan, err := c.nodes["n1"].agent.OperationOn(c.t.Context(), "", levels.OperationRequested{Kind: levels.OperationRollingReboot, DryRun: true})
+		_, plan, err := c.nodes["n1"].agent.OperationOn(c.t.Context(), "", machine.OperationRequested{Kind: levels.OperationRollingReboot, DryRun: true})
 		if err != nil || len(plan) != 4 || !strings.HasPrefix(plan[0], "n3 (spare): reboot") {
 			t.Fatalf("plan %q, %v", plan, err)
 		}
-		id, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationRollingReboot, Reason: "kernel"})
+		id, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationRollingReboot, Reason: "kernel"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -251,7 +252,7 @@ func TestRollingReboot(t *testing.T) {
 		if term := c.nodes["n1"].agent.Status().Term; term != 2 {
 			t.Errorf("term %d, want 2: one switchover", term)
 		}
-		if _, err := c.requestOn("n1", "n3", levels.OperationRequested{Kind: levels.OperationDisqualify}); err != nil {
+		if _, err := c.requestOn("n1", "n3", machine.OperationRequested{Kind: levels.OperationDisqualify}); err != nil {
 			t.Errorf("an operation after it: %v", err)
 		}
 	})
@@ -263,7 +264,7 @@ func TestRollingRebootSurvivesAgentRestart(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		m := c.machines()
-		if _, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationRollingReboot}); err != nil {
+		if _, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationRollingReboot}); err != nil {
 			t.Fatal(err)
 		}
 		for _, moment := range []int{0, 1} {
@@ -285,24 +286,24 @@ func TestSecondOperationIsRejected(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		c.nodes["n3"].register(":1.5", &component{name: "slow", takes: time.Minute}, "disqualify:1")
-		first, err := c.requestOn("n2", "n3", levels.OperationRequested{Kind: levels.OperationDisqualify})
+		first, err := c.requestOn("n2", "n3", machine.OperationRequested{Kind: levels.OperationDisqualify})
 		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(10 * time.Second)
 		for _, where := range []levels.NodeID{"n1", "n2"} {
-			_, err := c.requestOn(where, where, levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot})
+			_, err := c.requestOn(where, where, machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot})
 			if !errors.Is(err, levels.ErrOperationInProgress) ||
 				!strings.Contains(err.Error(), "disqualify of n3 by uid 0 on n2, for 10s, at disqualify level 1") {
 				t.Errorf("a shutdown of %s = %v", where, err)
 			}
 		}
-		if _, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationRollingReboot}); !errors.Is(err, levels.ErrOperationInProgress) {
+		if _, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationRollingReboot}); !errors.Is(err, levels.ErrOperationInProgress) {
 			t.Errorf("a rolling reboot = %v", err)
 		}
 		c.ends("n2", first, levels.ResultDone)
 		time.Sleep(time.Second)
-		c.requireDoneOn("n2", "n3", levels.OperationRequested{Kind: levels.OperationQualify})
+		c.requireDoneOn("n2", "n3", machine.OperationRequested{Kind: levels.OperationQualify})
 	})
 }
 
@@ -311,20 +312,20 @@ func TestPermitSurvivesMasterFailure(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		c.nodes["n3"].register(":1.5", &component{name: "slow", takes: time.Minute}, "disqualify:1")
-		if _, err := c.requestOn("n3", "n3", levels.OperationRequested{Kind: levels.OperationDisqualify}); err != nil {
+		if _, err := c.requestOn("n3", "n3", machine.OperationRequested{Kind: levels.OperationDisqualify}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
 		c.machines().cut("n1")
 		c.waitRole("n2", levels.RoleMaster)
-		forced := levels.OperationRequested{Kind: levels.OperationSwitchover, Force: true} // else the lack of a successor comes first
+		forced := machine.OperationRequested{Kind: levels.OperationSwitchover, Force: true} // else the lack of a successor comes first
 		if _, err := c.requestOn("n2", "n2", forced); !errors.Is(err, levels.ErrOperationInProgress) ||
 			!strings.Contains(err.Error(), "disqualify of n3") {
 			t.Errorf("a switchover under the new master = %v", err)
 		}
 		c.nodes["n3"].waitStatus("the lock ends", func(s *levels.Status) bool { return s.Role == levels.RoleOffline })
 		time.Sleep(time.Second)
-		if _, err := c.requestOn("n3", "n3", levels.OperationRequested{Kind: levels.OperationQualify}); err != nil {
+		if _, err := c.requestOn("n3", "n3", machine.OperationRequested{Kind: levels.OperationQualify}); err != nil {
 			t.Errorf("an unlock after it = %v", err)
 		}
 	})
@@ -335,14 +336,14 @@ func TestPermitEndsWithItsOwner(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		c.nodes["n3"].register(":1.5", &component{name: "slow", takes: time.Minute}, "disqualify:1")
-		if _, err := c.requestOn("n1", "n3", levels.OperationRequested{Kind: levels.OperationDisqualify}); err != nil {
+		if _, err := c.requestOn("n1", "n3", machine.OperationRequested{Kind: levels.OperationDisqualify}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
 		c.machines().cut("n3")
 		c.nodes["n1"].waitStatus("n1 misses n3", func(s *levels.Status) bool { return !s.Nodes[2].MayAnswer() })
 		time.Sleep(time.Second)
-		c.requireDoneOn("n1", "n2", levels.OperationRequested{Kind: levels.OperationDisqualify})
+		c.requireDoneOn("n1", "n2", machine.OperationRequested{Kind: levels.OperationDisqualify})
 		if !c.journalHas("n1", "the permit of n3 for disqualify has ended: n3 is lost") {
 			t.Error("the journal does not say why")
 		}
@@ -354,21 +355,21 @@ func TestPermitEndsWithItsOwner(t *testing.T) {
 func TestOperationsWithoutMaster(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
-		c.requireDoneOn("n3", "n3", levels.OperationRequested{Kind: levels.OperationDisqualify})
+		c.requireDoneOn("n3", "n3", machine.OperationRequested{Kind: levels.OperationDisqualify})
 		m := c.machines()
 		m.cut("n1")
 		m.cut("n2")
 		c.nodes["n3"].waitStatus("headless", func(s *levels.Status) bool { return s.Headless })
 		begin := time.Now()
-		if _, err := c.requestOn("n3", "n3", levels.OperationRequested{Kind: levels.OperationQualify}); err != nil || time.Since(begin) > 6*time.Second {
+		if _, err := c.requestOn("n3", "n3", machine.OperationRequested{Kind: levels.OperationQualify}); err != nil || time.Since(begin) > 6*time.Second {
 			t.Errorf("an unlock = %v after %v", err, time.Since(begin))
 		}
 		c.nodes["n3"].waitStatus("unlocked", func(s *levels.Status) bool { return s.Qualified && s.Run == nil })
-		if _, err := c.requestOn("n3", "n3", levels.OperationRequested{Kind: levels.OperationDisqualify}); !errors.Is(err, levels.ErrRefused) ||
+		if _, err := c.requestOn("n3", "n3", machine.OperationRequested{Kind: levels.OperationDisqualify}); !errors.Is(err, levels.ErrRefused) ||
 			!strings.Contains(err.Error(), "no majority of the voters answers") {
 			t.Errorf("a lock = %v", err)
 		}
-		if _, err := c.requestOn("n3", "n3", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeHalt}); err != nil {
+		if _, err := c.requestOn("n3", "n3", machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeHalt}); err != nil {
 			t.Errorf("a shutdown = %v", err)
 		}
 		m.run("n3 halts", func() bool { return slices.Contains(m.down, "n3 halt") })
@@ -384,7 +385,7 @@ func TestVoteRetentionSurvivesAgentRestart(t *testing.T) {
 		c.waitPermits()
 		m := c.machines()
 		c.nodes["n1"].register(":1.5", &component{name: "data", takes: 5 * testLease}, "demote:0")
-		if _, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModePoweroff}); err != nil {
+		if _, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModePoweroff}); err != nil {
 			t.Fatal(err)
 		}
 		m.run("the vice stays", func() bool { return c.journalHas("n2", "stays a voter until n1 has stopped") })
@@ -404,12 +405,12 @@ func TestClusterShutdownWithoutReboot(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		c.nodes["n1"].register(":1.5", &component{name: "data", takes: 5 * testLease}, "demote:0")
-		id, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModeNoboot})
+		id, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModeNoboot})
 		if err != nil {
 			t.Fatal(err)
 		}
 		c.nodes["n2"].waitStatus("the vice is down", func(s *levels.Status) bool { return s.State == levels.StateDown })
-		if _, err := c.requestOn("n2", "n2", levels.OperationRequested{Kind: levels.OperationStart}); err != nil {
+		if _, err := c.requestOn("n2", "n2", machine.OperationRequested{Kind: levels.OperationStart}); err != nil {
 			t.Fatal(err)
 		}
 		c.ends("n1", id, levels.ResultDone)
@@ -417,7 +418,7 @@ func TestClusterShutdownWithoutReboot(t *testing.T) {
 			t.Errorf("n1 is %s, want down", state)
 		}
 		for _, id := range []levels.NodeID{"n1", "n3"} {
-			if _, err := c.requestOn(id, id, levels.OperationRequested{Kind: levels.OperationStart}); err != nil {
+			if _, err := c.requestOn(id, id, machine.OperationRequested{Kind: levels.OperationStart}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -436,18 +437,18 @@ func TestClusterShutdownWithoutReboot(t *testing.T) {
 func TestClusterShutdownIncludesRejoinedNodes(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
-		c.requireDoneOn("n3", "n3", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
+		c.requireDoneOn("n3", "n3", machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
 		net := c.nodes["n1"].network
 		net.mu.Lock()
 		net.stuck = map[levels.NodeID]levels.GossipState{"n3": {Node: "n3", State: levels.StateDown, Left: true}}
 		net.mu.Unlock()
 		c.nodes["n1"].waitStatus("n3 has left", func(s *levels.Status) bool { return !s.Nodes[2].Alive })
-		if _, err := c.requestOn("n3", "n3", levels.OperationRequested{Kind: levels.OperationStart}); err != nil {
+		if _, err := c.requestOn("n3", "n3", machine.OperationRequested{Kind: levels.OperationStart}); err != nil {
 			t.Fatal(err)
 		}
 		c.nodes["n3"].waitStatus("n3 is back", func(s *levels.Status) bool { return s.State == levels.StateUp && s.Run == nil })
 		c.nodes["n1"].waitStatus("n1 has heard it", func(s *levels.Status) bool { return s.Nodes[2].Alive })
-		c.requireDoneOn("n1", "", levels.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModeNoboot})
+		c.requireDoneOn("n1", "", machine.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModeNoboot})
 		for _, id := range []levels.NodeID{"n1", "n2", "n3"} {
 			if state := c.nodes[id].agent.Status().State; state != levels.StateDown {
 				t.Errorf("%s is %s, want down", id, state)

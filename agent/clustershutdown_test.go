@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // withShipper gives each node a client of the master. second.service is the replica of the vice.
@@ -17,7 +18,7 @@ func withShipper(c *cluster) {
 // shutDownReplicas creates an in-sync set, and begins a shutdown of all nodes.
 func (c *cluster) shutDownReplicas() *hardware {
 	c.addInSync("n2", "n3")
-	if _, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModePoweroff}); err != nil {
+	if _, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModePoweroff}); err != nil {
 		c.t.Fatal(err)
 	}
 

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // The commands of an operator. Each belongs to a feature.
@@ -12,7 +13,7 @@ import (
 // Operation starts an operation, or with DryRun returns its steps. While PID 1 stops all units, a shutdown only invokes
 // callbacks: starting a unit would cancel the shutdown of the system, and stopping one would wait for the agent's own
 // stop.
-func (a *Agent) Operation(ctx context.Context, operation levels.OperationRequested) (levels.OperationID, []string, error) {
+func (a *Agent) Operation(ctx context.Context, operation machine.OperationRequested) (levels.OperationID, []string, error) {
 	if err := a.requireMachine(operation.Kind); err != nil {
 		return 0, nil, err
 	}
@@ -27,7 +28,7 @@ func (a *Agent) Operation(ctx context.Context, operation levels.OperationRequest
 // Besides the errors of the node, it returns levels.ErrNoSuchNode, levels.ErrUnreachable, or context.DeadlineExceeded if
 // the node has not responded and may have started the operation.
 func (a *Agent) OperationOn(
-	ctx context.Context, node levels.NodeID, operation levels.OperationRequested,
+	ctx context.Context, node levels.NodeID, operation machine.OperationRequested,
 ) (levels.OperationID, []string, error) {
 	if err := a.requireMachine(operation.Kind); err != nil {
 		return 0, nil, err

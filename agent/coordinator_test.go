@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestCoordinatorPowerCut checks that a coordinator that loses its power reports the operation as failed after its
@@ -14,7 +15,7 @@ func TestCoordinatorPowerCut(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		m := c.machines()
-		if _, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationRollingReboot}); err != nil {
+		if _, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationRollingReboot}); err != nil {
 			t.Fatal(err)
 		}
 		m.run("the vice goes down", func() bool { return slices.Contains(m.down, "n2 reboot") })
@@ -42,7 +43,7 @@ func TestClusterShutdownAfterRecentBoot(t *testing.T) {
 		c.lives["n3"] = c.nodes["n3"].startAgent()
 		c.waitRole("n3", levels.RoleSpare)
 		c.nodes["n3"].register(":1.5", &component{name: "data", takes: 5 * time.Second}, "shut:0")
-		if _, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModePoweroff}); err != nil {
+		if _, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModePoweroff}); err != nil {
 			t.Fatal(err)
 		}
 		m.run("all are off", func() bool { return len(m.down) == 3 })
@@ -58,7 +59,7 @@ func TestLostCoordinatorEndsWait(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		m := c.machines()
-		id, err := c.requestOn("n2", "", levels.OperationRequested{Kind: levels.OperationRollingReboot})
+		id, err := c.requestOn("n2", "", machine.OperationRequested{Kind: levels.OperationRollingReboot})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // runLifecycle runs init with units and callbacks, a shutdown with noboot, a start, and a reboot.
 func runLifecycle(w *testEnv) {
 	w.t.Helper()
-	ask := func(request levels.OperationRequested) {
+	ask := func(request machine.OperationRequested) {
 		w.t.Helper()
 		for { // an operator who repeats the command until the agent responds
 			w.mu.Lock()
@@ -30,11 +31,11 @@ func runLifecycle(w *testEnv) {
 		}
 	}
 	term := w.waitUp().Term
-	ask(levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "uid 0"})
+	ask(machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "uid 0"})
 	w.waitStatus("down", func(s *levels.Status) bool { return s.State == levels.StateDown })
-	ask(levels.OperationRequested{Kind: levels.OperationStart, By: "uid 0"})
+	ask(machine.OperationRequested{Kind: levels.OperationStart, By: "uid 0"})
 	w.waitStatus("up again", func(s *levels.Status) bool { return s.State == levels.StateUp && s.Run == nil && s.Term > term })
-	ask(levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot, By: "uid 0"})
+	ask(machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot, By: "uid 0"})
 	w.waitStatus("the ending", func(*levels.Status) bool { return strings.Contains(w.serviceLog(), "end reboot") })
 }
 
@@ -72,7 +73,7 @@ func TestKillAtEveryWrite(t *testing.T) {
 		w.addMember("init-1", "c.service")
 		w.addMember("master-2", "m.service")
 		w.addMember("shut-1", "s.service")
-		w.config.Levels.Components = map[string]levels.ComponentConfig{
+		w.config.Levels.Components = map[string]machine.ComponentConfig{
 			"naming": {Required: []levels.Position{at("init:1"), at("init:last"), at("shut:0"), at("demote:0")}},
 			"config": {Required: []levels.Position{at("init:1"), at("shut:last")}},
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -117,7 +118,7 @@ func TestFrozenHistory(t *testing.T) {
 		w.set(func() { w.fail.thaw = thaw })
 		r := w.startAgent()
 		w.waitUp()
-		if _, _, err := r.agent.Operation(w.t.Context(), levels.OperationRequested{Kind: levels.OperationDisqualify, Force: true}); err != nil {
+		if _, _, err := r.agent.Operation(w.t.Context(), machine.OperationRequested{Kind: levels.OperationDisqualify, Force: true}); err != nil {
 			w.t.Error(err)
 		}
 		w.waitStatus("a lock", func(s *levels.Status) bool { return !s.Qualified && s.Run == nil })
@@ -295,7 +296,7 @@ func TestFullRunMakesAStandbyUnfit(t *testing.T) {
 	runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
 		disks["n2"].isRunFull.Store(true)
 		c.requireDiskProblem("n2", levels.ProblemNodeUnfit, "/run is full")
-		_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
+		_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
 		requireRefusal(c.t, "switchover", err, "n2 cannot take over: it is less healthy than the master: check space:/run fails")
 		c.waitRole("n3", levels.RoleVice)
 		disks["n2"].isRunFull.Store(false)
@@ -383,7 +384,7 @@ func TestVoterThatCannotSaveIsReported(t *testing.T) {
 			fault(disks["n2"]).Store(true)
 			c.requireDiskProblem("n2", levels.ProblemCannotVote, cause)
 			c.waitRole("n3", levels.RoleVice)
-			request := levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", By: "test"}
+			request := machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", By: "test"}
 			if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), request); err == nil || !strings.Contains(err.Error(), cause) {
 				c.t.Errorf("switchover to n2 = %v, want it refused: %s", err, cause)
 			}
@@ -433,7 +434,7 @@ func TestSlowDiskIsReported(t *testing.T) {
 		}
 		disks["n2"].syncTime.Store(int64(700 * time.Millisecond))
 		c.requireDiskProblem("n2", levels.ProblemDiskSlow, "needs 700ms to save a vote, the limit is 600ms")
-		request := levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", By: "test"}
+		request := machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", By: "test"}
 		if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), request); err != nil {
 			c.t.Fatal(err)
 		}
@@ -463,13 +464,13 @@ func record(body string) []byte {
 
 // FuzzReplay replays invalid events after a valid snapshot. The result must be an error and no panic.
 func FuzzReplay(f *testing.F) {
-	machine := levels.New(levels.Options{Config: levels.DefaultConfig("n1"), FirstTag: 7, FirstRun: 1, Qualified: true}).Save()
+	m := machine.New(machine.Options{Config: machine.DefaultConfig("n1"), FirstTag: 7, FirstRun: 1, Qualified: true}).Save()
 	f.Add(`{"serial":1,"now":3,"kind":"CancellationSubscribed","event":{"Client":":1.5"}}`)
 	f.Fuzz(func(t *testing.T, body string) {
 		dir := t.TempDir()
 		saved := store.New(store.Options{RunDir: dir, StateDir: dir})
 		defer func() { _ = saved.Close() }()
-		if err := saved.Snapshot(&store.BootState{Machine: &machine}); err != nil {
+		if err := saved.Snapshot(&store.BootState{Machine: &m}); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.WriteFile(filepath.Join(dir, "events.log"), record(body), 0o600); err != nil {
@@ -480,7 +481,7 @@ func FuzzReplay(f *testing.F) {
 			return
 		}
 		l := New(Options{Ports: Ports{Clock: func() levels.Instant { return 0 }, Store: saved}}).loop
-		if _, err := l.Disk.Replay(boot, levels.DefaultConfig("n1")); err != nil {
+		if _, err := l.Disk.Replay(boot, machine.DefaultConfig("n1")); err != nil {
 			t.Log(err) // restoreMachine then starts with a new machine
 		}
 	})

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -85,7 +86,7 @@ func (l *loop) noteElection(event election.Event, err error) {
 		l.eventful = l.Roster.NoteReceived(&event.Message, l.Role.Decision().Master) || l.eventful
 	case election.ForgetRequested:
 		if err == nil { // the terms of the next cluster may be lower
-			l.Push(levels.RoleChanged{Forgotten: true})
+			l.Push(machine.RoleChanged{Forgotten: true})
 			l.Role.ForgetTerms()
 		}
 	default:

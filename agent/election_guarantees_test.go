@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func (c *cluster) mustApply(id levels.NodeID, text string) {
@@ -24,7 +25,7 @@ func (h *hardware) boot(ids ...levels.NodeID) {
 // powerOff shuts a node down in order.
 func (h *hardware) powerOff(id levels.NodeID) {
 	h.t.Helper()
-	h.request(id, levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModePoweroff})
+	h.request(id, machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModePoweroff})
 	h.run(string(id)+" is off", func() bool { return h.off[id] })
 	time.Sleep(10 * testLease)
 }

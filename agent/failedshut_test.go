@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestShutdownNamesWhatHasFailed fails a callback of n2. The node that has asked must learn of it, and only for that shutdown.
@@ -22,7 +23,7 @@ func TestShutdownNamesWhatHasFailed(t *testing.T) {
 		runClusterTest(t, func(c *cluster) {
 			c.waitPermits()
 			c.nodes["n2"].register(":1.5", &component{name: "app", fails: 99}, "shut:2")
-			id, err := c.requestOn(each.asker, each.target, levels.OperationRequested{Kind: each.kind, Mode: levels.ModeNoboot})
+			id, err := c.requestOn(each.asker, each.target, machine.OperationRequested{Kind: each.kind, Mode: levels.ModeNoboot})
 			if err != nil {
 				c.t.Fatal(err)
 			}

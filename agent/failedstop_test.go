@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -30,7 +31,7 @@ func withBusyMaster(t *testing.T, policy levels.Policy, scenario func(c *cluster
 	})
 }
 
-func (c *cluster) requestOfMaster(request levels.OperationRequested) {
+func (c *cluster) requestOfMaster(request machine.OperationRequested) {
 	c.t.Helper()
 	request.By = "test"
 	if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), request); err != nil {
@@ -62,7 +63,7 @@ func (c *cluster) requireWaitForStop() {
 
 // TestFailedStopKeepsTheMaster checks that an operation fails with the name of the unit, and that the master serves again.
 func TestFailedStopKeepsTheMaster(t *testing.T) {
-	for name, request := range map[string]levels.OperationRequested{
+	for name, request := range map[string]machine.OperationRequested{
 		"switchover":        {Kind: levels.OperationSwitchover},
 		"forced switchover": {Kind: levels.OperationSwitchover, Force: true},
 		"lock":              {Kind: levels.OperationDisqualify},
@@ -89,11 +90,11 @@ func TestFailedStopBlocksOtherNodes(t *testing.T) {
 	for name, fault := range map[string]func(*cluster, *testEnv){
 		"promote fails below the unit": func(c *cluster, n1 *testEnv) {
 			n1.set(func() { n1.failing["base.service"] = 1000 })
-			c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+			c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationSwitchover})
 		},
 		"the agent crashes in that promote": func(c *cluster, n1 *testEnv) {
 			n1.register(":1.9", &component{name: "slow", takes: 5 * time.Second, fails: 1000}, "promote:0")
-			c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+			c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationSwitchover})
 			n1.waitStatus("promote", func(s *levels.Status) bool { return s.Run != nil && s.Run.Sequence == levels.Promote })
 			c.crashMaster()
 		},
@@ -109,10 +110,10 @@ func TestFailedStopBlocksOtherNodes(t *testing.T) {
 			c.network.heal()
 		},
 		"forced noboot": func(c *cluster, _ *testEnv) {
-			c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, Force: true})
+			c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, Force: true})
 		},
 		"forced reboot": func(c *cluster, _ *testEnv) {
-			c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationShutdown, Force: true})
+			c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationShutdown, Force: true})
 		},
 	} {
 		for variant, then := range map[string]func(*cluster){"same agent": func(*cluster) {}, "new agent": (*cluster).crashMaster} {
@@ -131,7 +132,7 @@ func TestFailedStopBlocksOtherNodes(t *testing.T) {
 // TestRebootWithAFailedStop checks that the node does reboot, and that its lease outlasts the agent by restart_grace.
 func TestRebootWithAFailedStop(t *testing.T) {
 	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
-		c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationShutdown, Force: true})
+		c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationShutdown, Force: true})
 		c.requireSingleMaster(testLease)
 		c.lives["n1"].stop()
 		c.requireSingleMaster(n1.config.Shutdown.Emergency + n1.config.Mastership.RestartGrace - time.Second)
@@ -153,7 +154,7 @@ func TestRebootWithAFailedStop(t *testing.T) {
 func TestNewerTermEndsTheRecordedLease(t *testing.T) {
 	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
 		err := n1.agent.inLoop(c.t.Context(), func(l *loop) {
-			l.Push(levels.Ticked{})
+			l.Push(machine.Ticked{})
 			_ = l.stepElection(election.Received{Message: election.Message{
 				Kind: election.KindPromise, From: "n2", To: "n1", Term: 1,
 				Refusal: election.RefusalTerm, MasterTerm: 2, Master: "n2",
@@ -161,7 +162,7 @@ func TestNewerTermEndsTheRecordedLease(t *testing.T) {
 			if r, _ := n1.lease.Last(); !r.Held || max(r.KillAt, r.Until) > int64(n1.leaseClock()) {
 				t.Errorf("the record at %d is %+v, want one that is held and has ended", n1.leaseClock(), r)
 			}
-			if first, _ := l.Queue[0].Event.(levels.RoleChanged); !first.Lost {
+			if first, _ := l.Queue[0].Event.(machine.RoleChanged); !first.Lost {
 				t.Errorf("the first event is %#v, want the loss", l.Queue[0].Event)
 			}
 		})
@@ -176,7 +177,7 @@ func TestStallInASwitchover(t *testing.T) {
 	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
 		n1.set(func() { clear(n1.busy) })
 		n1.register(":1.9", &component{name: "web", takes: time.Second}, "demote:last", "promote:0")
-		c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+		c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationSwitchover})
 		time.Sleep(time.Second / 2)
 		_ = n1.agent.loop.Tasks.Enter(c.t.Context(), func() { time.Sleep(5 * time.Minute) })
 		c.requireSingleMaster(5 * testLease)
@@ -192,7 +193,7 @@ func TestFailedStopOfAFormerMember(t *testing.T) {
 		n1.set(func() { delete(n1.members, levels.RoleTarget(levels.RoleMaster, 1)) })
 		time.Sleep(resync.IdleInterval + time.Second)
 		for range 2 {
-			c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+			c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationSwitchover})
 			c.requireSingleMaster(5 * testLease)
 			c.waitRole("n1", levels.RoleMaster)
 		}
@@ -203,7 +204,7 @@ func TestFailedStopOfAFormerMember(t *testing.T) {
 func TestDeadlinesWaitForTheResumedAgent(t *testing.T) {
 	withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
 		n1.register(":1.9", &component{name: "web", takes: 10 * time.Second}, "promote:0")
-		c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+		c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationSwitchover})
 		n1.waitStatus("promote", func(s *levels.Status) bool { return s.Run != nil && s.Run.Sequence == levels.Promote })
 		c.killAgent("n1")
 		n1.set(func() { clear(n1.active); n1.memberTime = time.Second })
@@ -229,11 +230,11 @@ func TestFailedStopOfAnEarlierTerm(t *testing.T) {
 			}
 		}
 		n2 := c.nodes["n2"].agent
-		_, _, err := n2.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n3", By: "test"})
+		_, _, err := n2.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n3", By: "test"})
 		if err == nil || !strings.Contains(err.Error(), "n1 still runs lead.service") {
 			t.Errorf("switchover: %v, want it refused", err)
 		}
-		if _, _, err := n2.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationDisqualify, Force: true}); err != nil {
+		if _, _, err := n2.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationDisqualify, Force: true}); err != nil {
 			c.t.Fatal(err)
 		}
 		c.waitRole("n2", levels.RoleOffline)
@@ -251,7 +252,7 @@ func TestKillByTheGuardIsNoMemberFailure(t *testing.T) {
 		c.waitRole("n1", levels.RoleSpare)
 		n1.set(func() {
 			for _, notice := range n1.notices {
-				if failure, ok := notice.(levels.ReportFailed); ok {
+				if failure, ok := notice.(machine.ReportFailed); ok {
 					t.Errorf("reported: %+v", failure)
 				}
 			}
@@ -288,7 +289,7 @@ func TestRestartInAPlannedDemoteKeepsTheLease(t *testing.T) {
 				withBusyMaster(t, levels.PolicyAbort, func(c *cluster, n1 *testEnv) {
 					n1.set(func() { n1.busy["lead.service"] = isBusy })
 					n1.register(":1.9", &component{name: "slow", takes: 30 * time.Second}, "demote:0")
-					c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+					c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationSwitchover})
 					c.requireSingleMaster(time.Second)
 					restart(c)
 					c.requireSingleMaster(2 * n1.config.Mastership.RestartGrace)

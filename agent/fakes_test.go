@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // fakeUnits is systemd. Its jobs continue when the agent is killed.
@@ -34,7 +35,7 @@ func (f *fakeUnits) Members(context.Context) (map[levels.Target][]string, error)
 
 const jobTime = 20 * time.Millisecond
 
-func (f *fakeUnits) Start(ctx context.Context, action levels.StartUnits, report func(levels.Member)) ([]levels.Member, error) {
+func (f *fakeUnits) Start(ctx context.Context, action machine.StartUnits, report func(levels.Member)) ([]levels.Member, error) {
 	f.mu.Lock()
 	units, stuck := action.Units, f.stuck
 	if len(units) == 0 {
@@ -58,7 +59,7 @@ func (f *fakeUnits) Start(ctx context.Context, action levels.StartUnits, report 
 }
 
 // start starts a unit, whether or not the agent still waits.
-func (f *fakeUnits) start(unit string, action levels.StartUnits) levels.Member {
+func (f *fakeUnits) start(unit string, action machine.StartUnits) levels.Member {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if unit == names.GuardUnit {
@@ -90,7 +91,7 @@ func (f *fakeUnits) start(unit string, action levels.StartUnits) levels.Member {
 	return levels.Member{Unit: unit, Outcome: levels.OutcomeDone}
 }
 
-func (f *fakeUnits) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Member, error) {
+func (f *fakeUnits) Stop(ctx context.Context, action machine.StopUnits) ([]levels.Member, error) {
 	f.mu.Lock()
 	if f.stuck {
 		f.mu.Unlock()
@@ -173,7 +174,7 @@ func (f *fakeUnits) Unanswered() []serviceunit.Unanswered {
 
 func (*fakeUnits) ReloadUnit(context.Context, string) (string, error) { return "", nil }
 
-func (*fakeUnits) WatchProgress(levels.TaskID, func(levels.TaskProgressed)) func() { return func() {} }
+func (*fakeUnits) WatchProgress(levels.TaskID, func(machine.TaskProgressed)) func() { return func() {} }
 
 func (f *fakeUnits) Changed() <-chan struct{} { return f.changed }
 
@@ -403,7 +404,7 @@ func (f *fakeNotify) Notify(state string) error {
 // fakeBus is the bus with its clients. They continue when the agent is killed.
 type fakeBus testEnv
 
-func (f *fakeBus) Invoke(call levels.Invoke) error {
+func (f *fakeBus) Invoke(call machine.Invoke) error {
 	w := (*testEnv)(f)
 	w.clients.Go(func() { w.serve(call) })
 
@@ -411,7 +412,7 @@ func (f *fakeBus) Invoke(call levels.Invoke) error {
 }
 
 // serve is a correct client: it executes each tag once and repeats the result until the agent has received it.
-func (t *testEnv) serve(call levels.Invoke) {
+func (t *testEnv) serve(call machine.Invoke) {
 	t.mu.Lock()
 	client := t.components[call.Registration.Client]
 	result, known := t.answered[call.Tag]
@@ -444,7 +445,7 @@ func (t *testEnv) serve(call levels.Invoke) {
 	if pause(ctx, takes+time.Millisecond) != nil {
 		return
 	}
-	done := levels.CallbackDone{Tag: call.Tag, Client: call.Registration.Client, OK: result == nil}
+	done := machine.CallbackDone{Tag: call.Tag, Client: call.Registration.Client, OK: result == nil}
 	if result != nil {
 		done.Message = result.Error()
 	}
@@ -459,13 +460,13 @@ func (t *testEnv) serve(call levels.Invoke) {
 	}
 }
 
-func (f *fakeBus) NotifyCanceled(notice levels.NotifyCanceled) {
+func (f *fakeBus) NotifyCanceled(notice machine.NotifyCanceled) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.log = append(f.log, "canceled "+notice.Sequence.String())
 }
 
-func (f *fakeBus) Publish(status *levels.Status, notices []levels.Action) {
+func (f *fakeBus) Publish(status *levels.Status, notices []machine.Action) {
 	f.mu.Lock()
 	hang := f.hang
 	f.mu.Unlock()

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/linux/fence"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // scriptedBoard is the device of n3 as one node sees it. It switches nothing, and needs a second for each request.
@@ -246,7 +247,7 @@ func TestFenceTestNeedsLockedNodeAndFindsThatItRunsOn(t *testing.T) {
 		if err := requestFence(n2, levels.FenceActionOff, "n3"); !errors.Is(err, levels.ErrInvalid) {
 			t.Errorf("a client's power-off: %v, want it invalid", err)
 		}
-		if _, _, err := n2.agent.OperationOn(c.t.Context(), "n3", levels.OperationRequested{Kind: levels.OperationDisqualify, By: "test"}); err != nil {
+		if _, _, err := n2.agent.OperationOn(c.t.Context(), "n3", machine.OperationRequested{Kind: levels.OperationDisqualify, By: "test"}); err != nil {
 			t.Fatal(err)
 		}
 		n2.waitStatus("n3 is locked", func(s *levels.Status) bool { return !s.Nodes[2].Qualified })

@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // force types the command of a UPS.
 func (c *cluster) force(id levels.NodeID) {
 	c.t.Helper()
-	request := levels.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModePoweroff, Force: true}
+	request := machine.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModePoweroff, Force: true}
 	if _, err := c.requestOn(id, "", request); err != nil {
 		c.t.Fatalf("on %s: %v", id, err)
 	}
@@ -86,7 +87,7 @@ func TestForcedShutdownReplacesARollingReboot(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		c.nodes["n3"].register(":1.5", &component{name: "slow", takes: 5 * testLease}, "shut:0")
-		if _, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationRollingReboot}); err != nil {
+		if _, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationRollingReboot}); err != nil {
 			t.Fatal(err)
 		}
 		m := c.machines()
@@ -102,7 +103,7 @@ func TestForcedShutdownReplacesARollingReboot(t *testing.T) {
 func TestForcedShutdownEndsANodeThatIsDown(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
-		if _, err := c.requestOn("n3", "", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot}); err != nil {
+		if _, err := c.requestOn("n3", "", machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Minute)
@@ -121,7 +122,7 @@ func TestOnlyAForcedShutdownPassesAForeignInhibitor(t *testing.T) {
 			if c.isDelayed {
 				w.set(func() { w.delayers = []string{"libvirt (process 7): guests"} })
 			}
-			_, _, err := r.agent.Operation(w.t.Context(), levels.OperationRequested{Kind: levels.OperationShutdown, Force: c.isForced})
+			_, _, err := r.agent.Operation(w.t.Context(), machine.OperationRequested{Kind: levels.OperationShutdown, Force: c.isForced})
 			w.waitStatus("the ending", func(*levels.Status) bool { return strings.Contains(w.serviceLog(), "end ") })
 			if log := w.serviceLog(); err != nil || strings.Contains(log, "skip logind") != (c.isForced && c.isDelayed) {
 				t.Errorf("%+v: got %v and %s", c, err, log)
@@ -134,7 +135,7 @@ func TestOnlyAForcedShutdownPassesAForeignInhibitor(t *testing.T) {
 func TestStartOfAllUndoesOnlyAShutdownOfAll(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
-		result := func(kind levels.OperationKind, node levels.NodeID, request levels.OperationRequested) (view levels.OperationView) {
+		result := func(kind levels.OperationKind, node levels.NodeID, request machine.OperationRequested) (view levels.OperationView) {
 			request.Kind = kind
 			id, err := c.requestOn(node, "", request)
 			time.Sleep(time.Minute)
@@ -149,7 +150,7 @@ func TestStartOfAllUndoesOnlyAShutdownOfAll(t *testing.T) {
 
 			return view
 		}
-		noboot, all := levels.OperationRequested{Mode: levels.ModeNoboot}, levels.OperationRequested{IsOfAll: true}
+		noboot, all := machine.OperationRequested{Mode: levels.ModeNoboot}, machine.OperationRequested{IsOfAll: true}
 		for range 2 { // the first start must not undo the second shutdown
 			result(levels.OperationClusterShutdown, "n1", noboot)
 			for id, w := range c.nodes {

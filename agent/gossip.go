@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -16,7 +17,7 @@ type gossipLink struct {
 	peers     port.Peers
 	published levels.GossipState
 	// roleHolders is what the levels have received, for the master and the vice in roleHolderIDs, and for that version of gossip.
-	roleHolders   levels.RoleHoldersObserved
+	roleHolders   machine.RoleHoldersObserved
 	roleHolderIDs [2]levels.NodeID
 	version       uint64
 }
@@ -92,9 +93,9 @@ func (l *loop) sendRoleHolders() {
 		return
 	}
 	g.version, g.roleHolderIDs = l.Roster.GossipVersion(), about
-	next := levels.RoleHoldersObserved{}
+	next := machine.RoleHoldersObserved{}
 	for _, state := range l.GossipStates() {
-		holder := levels.RoleHolder{
+		holder := machine.RoleHolder{
 			Node: state.Node, State: state.State, Role: state.Role, RunningLevel: state.RunningLevel, Problem: state.Problem,
 			ProblemKind: state.ProblemKind,
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/decide/grouping"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // groupRestartDelay follows the end of a group's loop by an error.
@@ -167,14 +168,14 @@ type groupBus struct {
 }
 
 // Publish also renews the status of the cluster.
-func (b groupBus) Publish(status *levels.Status, notices []levels.Action) {
+func (b groupBus) Publish(status *levels.Status, notices []machine.Action) {
 	b.Bus.Publish(status, notices)
 	b.family.Cluster.Wake()
 	b.runner.updateLast(status)
 }
 
 // Invoke tells a callback how the machine ends. The shutdown of a group itself never reboots.
-func (b groupBus) Invoke(call levels.Invoke) error {
+func (b groupBus) Invoke(call machine.Invoke) error {
 	call.Noboot = call.Noboot && !b.family.Machine.Load().EndsSystem
 
 	return b.Bus.Invoke(call)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -118,7 +119,7 @@ func TestHolderOutlastsAWaitingMaster(t *testing.T) {
 		c.killAgent("n2")
 		c.lives["n2"] = c.nodes["n2"].startAgent()
 		c.requireWait("cssc failover --fenced n1", "cssc failover --fenced n1")
-		c.request("n2", levels.OperationRequested{Kind: levels.OperationDisqualify, Force: true})
+		c.request("n2", machine.OperationRequested{Kind: levels.OperationDisqualify, Force: true})
 		c.nodes["n3"].waitStatus("n3 waits", func(s *levels.Status) bool { return slices.Equal(s.Holder.WaitsFor, []levels.NodeID{"n1"}) })
 		c.requireSingleMaster(5 * testLease)
 		if err := c.confirmOff("n3", "n2"); !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), "--fenced n1") {
@@ -174,7 +175,7 @@ func TestSettingChangesInARunningCluster(t *testing.T) {
 			t.Errorf("term %d, or an automatic failover is promised without a device", s.Term)
 		}
 		begin := time.Now()
-		c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+		c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationSwitchover})
 		if c.waitRole("n2", levels.RoleMaster); time.Since(begin) > holderAskInterval {
 			t.Errorf("the switchover took %v", time.Since(begin))
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // clientStatus returns the status of a node as a client reads it, without the fields that JSON lacks.
@@ -68,7 +69,7 @@ func TestEveryNodeShowsAHold(t *testing.T) {
 				cause(c)
 				time.Sleep(4 * repairTimeout)
 				c.requireHoldShown(kind)
-				_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
+				_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
 				requireRefusal(t, "switchover", err, "n2 cannot take over: it takes no role: ")
 				if text := err.Error(); strings.Contains(text, "cssc apply") || strings.Contains(text, "cssc sequence retry") {
 					t.Errorf("the refusal names a command that does not help: %s", text)

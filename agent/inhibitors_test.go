@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestSoftRebootNeedsANewSystemd
@@ -29,7 +30,7 @@ func TestSoftRebootNeedsANewSystemd(t *testing.T) {
 			{"n1", levels.OperationRollingReboot, "runs on n2"},
 			{"n2", levels.OperationRollingReboot, "runs on this node"},
 		} {
-			request := levels.OperationRequested{Kind: try.kind, Mode: levels.ModeSoftReboot, DryRun: true}
+			request := machine.OperationRequested{Kind: try.kind, Mode: levels.ModeSoftReboot, DryRun: true}
 			_, plan, err := c.nodes[try.node].agent.Operation(c.t.Context(), request)
 			if try.want == "" && (err != nil || !strings.Contains(strings.Join(plan, "\n"), "(soft-reboot)")) {
 				t.Errorf("%v on %s: got %q, %v, want the plan of a soft reboot", try.kind, try.node, plan, err)
@@ -50,13 +51,13 @@ func TestInhibitorRefusesShutdown(t *testing.T) {
 		c.nodes["n2"].set(func() { c.nodes["n2"].inhibitors = []string{holder} })
 		for _, try := range []struct {
 			node    levels.NodeID
-			request levels.OperationRequested
+			request machine.OperationRequested
 			want    string
 		}{
-			{"n2", levels.OperationRequested{Kind: levels.OperationShutdown, DryRun: true}, holder + "; wait until that has ended, or use --force"},
-			{"n2", levels.OperationRequested{Kind: levels.OperationShutdown}, holder},
-			{"n1", levels.OperationRequested{Kind: levels.OperationClusterShutdown}, holder + " on n2"},
-			{"n1", levels.OperationRequested{Kind: levels.OperationRollingReboot, Force: true}, holder + " on n2; wait until that has ended"},
+			{"n2", machine.OperationRequested{Kind: levels.OperationShutdown, DryRun: true}, holder + "; wait until that has ended, or use --force"},
+			{"n2", machine.OperationRequested{Kind: levels.OperationShutdown}, holder},
+			{"n1", machine.OperationRequested{Kind: levels.OperationClusterShutdown}, holder + " on n2"},
+			{"n1", machine.OperationRequested{Kind: levels.OperationRollingReboot, Force: true}, holder + " on n2; wait until that has ended"},
 		} {
 			_, _, err := c.nodes[try.node].agent.Operation(c.t.Context(), try.request)
 			if !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), "a shutdown is forbidden now by "+try.want) {
@@ -64,7 +65,7 @@ func TestInhibitorRefusesShutdown(t *testing.T) {
 			}
 		}
 		c.waitRole("n2", levels.RoleVice)
-		for _, request := range []levels.OperationRequested{
+		for _, request := range []machine.OperationRequested{
 			{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, DryRun: true}, {Kind: levels.OperationShutdown, Force: true},
 		} {
 			if _, _, err := c.nodes["n2"].agent.Operation(c.t.Context(), request); err != nil {
@@ -82,7 +83,7 @@ func TestInhibitorOfASlowResyncIsReleased(t *testing.T) {
 		late := make(chan struct{})
 		w.set(func() { w.lateInhibit = late })
 		time.Sleep(resync.IdleInterval + time.Second)
-		if _, _, err := r.agent.Operation(w.t.Context(), levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot}); err != nil {
+		if _, _, err := r.agent.Operation(w.t.Context(), machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot}); err != nil {
 			w.t.Fatal(err)
 		}
 		w.waitStatus("the ending", func(*levels.Status) bool { return strings.Contains(w.serviceLog(), "end ") })

@@ -11,16 +11,17 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // lastResort makes this node the master of each group in which no other master answers. A refusal comes before any change.
 func (a *Agent) lastResort(ctx context.Context, request levels.FailoverRequest) error {
-	status, machine := a.cluster.Status(), a.cluster.loop.features.inquiring
+	status, inquirer := a.cluster.Status(), a.cluster.loop.features.inquiring
 	if status == nil || !a.loop.Config().Levels.Eligible {
 		return fmt.Errorf("%w: this node is not eligible, or its agent has just started; run the command on another one", levels.ErrRefused)
 	}
 	if !request.Force {
-		if err := machine.RequireNoRejecter(ctx); err != nil {
+		if err := inquirer.RequireNoRejecter(ctx); err != nil {
 			return err
 		}
 	}
@@ -30,7 +31,7 @@ func (a *Agent) lastResort(ctx context.Context, request levels.FailoverRequest) 
 			return err
 		}
 		heir := levels.FailoverRequest{Fenced: status.TakenOverBy, Reason: request.Reason, By: request.By}
-		if _, err := machine.ConfirmFormerOff(ctx, heir); err != nil {
+		if _, err := inquirer.ConfirmFormerOff(ctx, heir); err != nil {
 			return err
 		}
 		l := group.loop
@@ -60,12 +61,12 @@ func (a *Agent) takeRole(ctx context.Context, request levels.FailoverRequest) er
 
 // standAgain ends a shutdown, a lock or a back-off of this node.
 func (a *Agent) standAgain(ctx context.Context, request levels.FailoverRequest) (err error) {
-	operation := levels.OperationRequested{Kind: levels.OperationQualify, By: request.By, Reason: request.Reason}
-	switch machine, own := a.cluster.Status(), a.Status(); {
-	case machine.State == levels.StateDown:
+	operation := machine.OperationRequested{Kind: levels.OperationQualify, By: request.By, Reason: request.Reason}
+	switch whole, own := a.cluster.Status(), a.Status(); {
+	case whole.State == levels.StateDown:
 		operation.Kind = levels.OperationStart
 		_, _, err = a.cluster.Operation(ctx, operation)
-	case !machine.Qualified:
+	case !whole.Qualified:
 		_, _, err = a.cluster.Operation(ctx, operation)
 	case own != nil && own.Barred != nil:
 		_, _, err = a.Operation(ctx, operation)

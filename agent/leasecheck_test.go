@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // leaseHolders returns the nodes whose CheckLease reports a lease.
@@ -53,7 +54,7 @@ func TestCheckLeaseMatchesLease(t *testing.T) {
 		"killed":   func(c *cluster) { c.killAgent("n1") },
 		"handed over": func(c *cluster) {
 			go func() {
-				_, _, _ = c.lives["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover})
+				_, _, _ = c.lives["n1"].agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationSwitchover})
 			}()
 		},
 		"hung": func(c *cluster) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // alarm reports whether the status says that n1 still runs the master's unit.
@@ -71,7 +72,7 @@ func TestHandoverNeedsAStoppedUnit(t *testing.T) {
 		time.Sleep(time.Second)
 		n1 := c.nodes["n1"]
 		n1.set(func() { n1.busy["lead.service"] = true })
-		id, _, err := n1.agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover, By: "test"})
+		id, _, err := n1.agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationSwitchover, By: "test"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -139,7 +140,7 @@ func TestMasterWaitsForSystemdInAShutdown(t *testing.T) {
 		time.Sleep(time.Second)
 		n1 := c.nodes["n1"]
 		n1.set(func() { n1.stopping, n1.busy["lead.service"] = true, true })
-		if _, _, err := n1.agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot, By: "test"}); err != nil {
+		if _, _, err := n1.agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot, By: "test"}); err != nil {
 			t.Fatal(err)
 		}
 		n1.waitStatus("the end of the sequences", func(s *levels.Status) bool { return s.State == levels.StateLeaving })

@@ -10,11 +10,12 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 var (
-	lockRequest   = levels.OperationRequested{Kind: levels.OperationDisqualify, Force: true}
-	unlockRequest = levels.OperationRequested{Kind: levels.OperationQualify}
+	lockRequest   = machine.OperationRequested{Kind: levels.OperationDisqualify, Force: true}
+	unlockRequest = machine.OperationRequested{Kind: levels.OperationQualify}
 )
 
 // settledState returns the committed state after all nodes have had time to reconcile their entries.
@@ -34,7 +35,7 @@ func TestRemovalOfANodeDeletesItsLock(t *testing.T) {
 		c.waitPermits()
 		c.requireDoneOn("n1", "n2", lockRequest)
 		c.requireDoneOn("n1", "n3", lockRequest)
-		c.requireDoneOn("n1", "n3", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
+		c.requireDoneOn("n1", "n3", machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
 		c.nodes["n1"].waitStatus("n3 to have left", func(s *levels.Status) bool { return !s.Nodes[2].Alive })
 		if _, err := c.apply("n1", tableOf("", "n1", "n2")); err != nil {
 			c.t.Fatal(err)
@@ -139,7 +140,7 @@ func TestFailedLockLeavesNoEntry(t *testing.T) {
 		c.waitPermits()
 		c.nodes["n2"].register(":1.5", &component{name: "slow", takes: 10 * time.Second}, "demote:1")
 		c.request("n2", lockRequest)
-		c.request("n2", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot, Force: true})
+		c.request("n2", machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot, Force: true})
 		h := c.machines()
 		h.run("n2 is back", func() bool { return len(h.down) == 1 && !h.off["n2"] })
 		if c.settledState("n1").Locks["n2"].IsLocked || !c.nodes["n2"].waitUp().Qualified {
@@ -182,7 +183,7 @@ func TestSwitchoverNeedsDisksOfAQuorum(t *testing.T) {
 		for _, disk := range disks {
 			disk.isReadOnly.Store(true)
 		}
-		if _, err := c.requestOn("n1", "n1", levels.OperationRequested{Kind: levels.OperationSwitchover}); err == nil {
+		if _, err := c.requestOn("n1", "n1", machine.OperationRequested{Kind: levels.OperationSwitchover}); err == nil {
 			t.Error("the switchover has begun")
 		}
 		time.Sleep(time.Minute)
@@ -203,7 +204,7 @@ func TestMasterThatCannotSaveHandsOver(t *testing.T) {
 		if _, err := c.requestOn("n3", "n3", lockRequest); !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), "writable on n1") {
 			c.t.Errorf("a lock = %v, want it refused", err)
 		}
-		c.requireDoneOn("n1", "n1", levels.OperationRequested{Kind: levels.OperationSwitchover})
+		c.requireDoneOn("n1", "n1", machine.OperationRequested{Kind: levels.OperationSwitchover})
 		c.waitRole("n2", levels.RoleMaster)
 		c.requireDoneOn("n3", "n3", lockRequest)
 	})

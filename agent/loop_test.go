@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestFullQueueReturnsBusy checks that a full inbox refuses requests at once and loses no observation.
@@ -20,7 +21,7 @@ func TestFullQueueReturnsBusy(t *testing.T) {
 		t := w.t
 		a := New(Options{Ports: Ports{Store: w.newStore(), Units: (*fakeUnits)(w)}})
 		for range core.InboxSize {
-			a.loop.Inbox <- core.Request{Event: levels.Ticked{}}
+			a.loop.Inbox <- core.Request{Event: machine.Ticked{}}
 		}
 		if err := a.Sync(t.Context()); !errors.Is(err, levels.ErrBusy) {
 			t.Errorf("Sync with a full inbox = %v, want ErrBusy", err)

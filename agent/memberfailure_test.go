@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // failMember ends the unit of the master on a node for good.
@@ -53,7 +54,7 @@ func TestFailedMemberMovesTheRole(t *testing.T) {
 		c.requireSingleMaster(time.Minute)
 	}, func(c *cluster) {
 		for _, w := range c.nodes {
-			w.config.Levels.Recovery = levels.RecoveryConfig{MoveLimit: 1, MoveWindow: 4 * time.Minute}
+			w.config.Levels.Recovery = machine.RecoveryConfig{MoveLimit: 1, MoveWindow: 4 * time.Minute}
 		}
 	})
 }
@@ -64,11 +65,11 @@ func TestSwitchoverToALessFitNodeNeedsForce(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		c.nodes["n2"].register(":1.1", &component{name: "log"}, "init:1")
-		if err := c.nodes["n2"].agent.ReportHealth(c.t.Context(), levels.ComponentHealth{Client: ":1.1", Component: "log", Reason: "full"}); err != nil {
+		if err := c.nodes["n2"].agent.ReportHealth(c.t.Context(), machine.ComponentHealth{Client: ":1.1", Component: "log", Reason: "full"}); err != nil {
 			t.Fatal(err)
 		}
 		c.waitRole("n3", levels.RoleVice)
-		request := levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", By: "uid 0"}
+		request := machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", By: "uid 0"}
 		_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), request)
 		if err == nil || !strings.Contains(err.Error(), "less healthy than the master: component log is unhealthy: full") {
 			t.Fatalf("got %v, want a refusal that names the fault", err)
@@ -103,12 +104,12 @@ func TestUnwellComponentMovesTheRole(t *testing.T) {
 		c.waitFormed()
 		node := c.nodes["n1"]
 		node.register(":1.1", &component{name: "log"}, "init:1")
-		report := func(health levels.ComponentHealth) {
+		report := func(health machine.ComponentHealth) {
 			if err := node.agent.ReportHealth(c.t.Context(), health); err != nil {
 				c.t.Fatal(err)
 			}
 		}
-		report(levels.ComponentHealth{Client: ":1.1", Component: "log", Reason: "disk full"})
+		report(machine.ComponentHealth{Client: ":1.1", Component: "log", Reason: "disk full"})
 		c.waitRole("n2", levels.RoleMaster)
 		const problem = "component log reported a failure: disk full"
 		node.waitStatus("the problem of the log", func(s *levels.Status) bool { return slices.Contains(s.Problems, problem) })
@@ -116,7 +117,7 @@ func TestUnwellComponentMovesTheRole(t *testing.T) {
 		c.killAgent("n1")
 		c.lives["n1"] = node.startAgent()
 		node.waitStatus("the problem after a restart", func(s *levels.Status) bool { return slices.Contains(s.Problems, problem) })
-		report(levels.ComponentHealth{Client: ":1.1", Component: "log", OK: true})
+		report(machine.ComponentHealth{Client: ":1.1", Component: "log", OK: true})
 		node.waitStatus("the end of the problem", func(s *levels.Status) bool { return !slices.Contains(s.Problems, problem) })
 		if !c.journalHas("n1", "component reported a failure") {
 			t.Error("the journal of n1 does not name the component")

@@ -6,15 +6,16 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestMergeMovesAMasterWithAHigherTerm merges n2, which has led its own cluster in two terms, into the cluster of n1 in its first.
 func TestMergeMovesAMasterWithAHigherTerm(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitRole("n2", levels.RoleMaster)
-		c.request("n2", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
+		c.request("n2", machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
 		c.nodes["n2"].waitStatus("n2 to have left", func(s *levels.Status) bool { return s.Election == "away" })
-		c.request("n2", levels.OperationRequested{Kind: levels.OperationStart})
+		c.request("n2", machine.OperationRequested{Kind: levels.OperationStart})
 		for _, id := range []levels.NodeID{"n1", "n2"} {
 			c.waitRole(id, levels.RoleMaster)
 			c.lives[id].end()

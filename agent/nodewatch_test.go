@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // follow registers a component that answers only in requireCalls.
@@ -37,7 +38,7 @@ func (c *cluster) requireCalls(id levels.NodeID, span time.Duration, want ...str
 				text = fmt.Sprintf("%s %s", call.Peer.Address, call.Peer.Event)
 			}
 			got = append(got, text)
-			if err := agent.Done(c.t.Context(), levels.CallbackDone{Tag: call.Tag, Client: ":1.9", OK: true}); err != nil {
+			if err := agent.Done(c.t.Context(), machine.CallbackDone{Tag: call.Tag, Client: ":1.9", OK: true}); err != nil {
 				c.t.Fatal(err)
 			}
 		}

@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // delayGossip delays gossip as much as on real nodes.
 func delayGossip(c *cluster) { c.network.late = 1500 * time.Millisecond }
 
 // request starts an operation on a node.
-func (c *cluster) request(id levels.NodeID, request levels.OperationRequested) {
+func (c *cluster) request(id levels.NodeID, request machine.OperationRequested) {
 	c.t.Helper()
 	request.By = "test"
 	if _, _, err := c.nodes[id].agent.Operation(c.t.Context(), request); err != nil {
@@ -47,7 +48,7 @@ func TestSwitchoverEndsWhenTheNewMasterIsReady(t *testing.T) {
 		c.waitFormed()
 		c.nodes["n2"].register(":1.5", &component{name: "web", takes: time.Minute}, "promote:1")
 		begin := time.Now()
-		c.request("n1", levels.OperationRequested{Kind: levels.OperationSwitchover})
+		c.request("n1", machine.OperationRequested{Kind: levels.OperationSwitchover})
 		status := c.waitRole("n1", levels.RoleVice)
 		if op := operation(status); op.Result != levels.ResultRunning || !strings.HasPrefix(op.Step, "waiting for n2 to finish promote") {
 			t.Errorf("n1 is vice and the operation is %v at %q, want it to wait for n2", op.Result, op.Step)
@@ -67,14 +68,14 @@ func TestSwitchoverEndsWhenTheNewMasterIsReady(t *testing.T) {
 func TestSwitchoverToNamedNode(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
-		c.request("n1", levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n3"})
+		c.request("n1", machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n3"})
 		if op := c.waitEnded("n1"); op.Result != levels.ResultDone {
 			t.Errorf("the switchover is %v: %s", op.Result, op.Error)
 		}
 		c.waitRole("n3", levels.RoleMaster)
 		c.waitRole("n1", levels.RoleSpare)
 		c.waitRole("n2", levels.RoleVice) // it stays
-		c.request("n2", levels.OperationRequested{Kind: levels.OperationDisqualify})
+		c.request("n2", machine.OperationRequested{Kind: levels.OperationDisqualify})
 		c.waitRole("n2", levels.RoleOffline)
 		time.Sleep(2 * c.network.late) // until gossip has reported it
 		for to, want := range map[levels.NodeID]string{
@@ -82,13 +83,13 @@ func TestSwitchoverToNamedNode(t *testing.T) {
 			"n9": "n9 is not in the node table", "n3": "n3 is already master",
 		} {
 			for _, dry := range []bool{true, false} {
-				_, _, err := c.nodes["n3"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover, To: to, By: "test", DryRun: dry})
+				_, _, err := c.nodes["n3"].agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationSwitchover, To: to, By: "test", DryRun: dry})
 				if !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), want) {
 					t.Errorf("to %s, dry %v: %v, want it refused: %s", to, dry, err, want)
 				}
 			}
 		}
-		_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover, By: "test"})
+		_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationSwitchover, By: "test"})
 		if !errors.Is(err, levels.ErrRefused) || !strings.Contains(err.Error(), "run the command on the master n3") {
 			t.Errorf("on the vice: %v", err)
 		}
@@ -101,7 +102,7 @@ func TestSwitchoverWithFailedPromote(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		c.nodes["n2"].set(func() { c.nodes["n2"].failing["lead.service"] = 1 })
-		c.request("n1", levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
+		c.request("n1", machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
 		op := c.waitEnded("n1")
 		if op.Result != levels.ResultFailed || !strings.Contains(op.Error, "n2 took over in term 2 but lost the role before it was ready") {
 			t.Errorf("the switchover is %v: %s", op.Result, op.Error)
@@ -130,7 +131,7 @@ func TestOperationsEndDespiteFailingCallbacks(t *testing.T) {
 			for _, w := range c.nodes {
 				w.register(":1.5", &component{name: "web", takes: 3 * time.Second, fails: 1}, "promote:0", "demote:0", "disqualify:0", "shut:0")
 			}
-			request := levels.OperationRequested{Kind: kind}
+			request := machine.OperationRequested{Kind: kind}
 			if kind == levels.OperationShutdown {
 				request.Mode = levels.ModeNoboot
 			}
@@ -188,7 +189,7 @@ func TestShutdownWaitsForASuccessor(t *testing.T) {
 		time.Sleep(2 * c.network.late) // a vice knows the others only by gossip
 		c.nodes["n2"].register(":1.5", &component{name: "web", takes: 20 * time.Second}, "demote:0")
 		c.nodes["n3"].register(":1.5", &component{name: "web", takes: 20 * time.Second}, "promote:0")
-		c.request("n2", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
+		c.request("n2", machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
 		begin := time.Now()
 		c.nodes["n3"].waitStatus("n3 is vice", func(s *levels.Status) bool { return s.Role == levels.RoleVice })
 		if took := time.Since(begin); took < 20*time.Second {
@@ -204,7 +205,7 @@ func TestShutdownWaitsForASuccessor(t *testing.T) {
 		}
 		c.waitRole("n3", levels.RoleVice)
 		time.Sleep(2 * c.network.late) // until the permit has ended
-		c.request("n1", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
+		c.request("n1", machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
 		c.nodes["n1"].waitStatus("n1 waits", func(s *levels.Status) bool { return strings.Contains(operation(s).Step, "n3 to finish promote") })
 		if nodes := c.servingNodes(); len(nodes) != 0 && !slices.Equal(nodes, []levels.NodeID{"n3"}) {
 			t.Errorf("the master's unit runs on %v", nodes)
@@ -223,11 +224,11 @@ func TestNodeWithAHeldRunTakesNoRole(t *testing.T) {
 		time.Sleep(2 * c.network.late)
 		web := &component{name: "web"}
 		c.nodes["n2"].register(":1.5", web, "qualify:0")
-		c.request("n2", levels.OperationRequested{Kind: levels.OperationDisqualify})
+		c.request("n2", machine.OperationRequested{Kind: levels.OperationDisqualify})
 		c.waitRole("n2", levels.RoleOffline)
 		c.waitRole("n3", levels.RoleVice)
 		c.nodes["n2"].set(func() { web.fails = 1 })
-		c.request("n2", levels.OperationRequested{Kind: levels.OperationQualify})
+		c.request("n2", machine.OperationRequested{Kind: levels.OperationQualify})
 		c.nodes["n2"].waitStatus("n2 is held", func(s *levels.Status) bool { return s.Run != nil && s.Run.Phase == levels.PhaseHeld })
 		c.nodes["n1"].waitStatus("n1 sees it", func(s *levels.Status) bool { return s.Nodes[1].Why == "held: web failed: not today" })
 		c.requireSingleMaster(5 * testLease)
@@ -236,7 +237,7 @@ func TestNodeWithAHeldRunTakesNoRole(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.waitRole("n2", levels.RoleSpare)
-		c.request("n3", levels.OperationRequested{Kind: levels.OperationDisqualify})
+		c.request("n3", machine.OperationRequested{Kind: levels.OperationDisqualify})
 		c.waitRole("n2", levels.RoleVice)
 	}, delayGossip)
 }
@@ -264,7 +265,7 @@ func TestLastNodeShowsWhoVotes(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		for _, node := range []levels.NodeID{"n1", "n2"} {
-			c.request(node, levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "test"})
+			c.request(node, machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "test"})
 			c.waitEnded(node)
 		}
 		c.nodes["n3"].waitStatus("n2 has no vote", func(s *levels.Status) bool {

@@ -24,6 +24,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // loop is the event loop. It steps the machines, determines the order of effects, and calls the hooks of the features.
@@ -68,7 +69,7 @@ func newLoop(options Options, group string, family *host.Family) *loop {
 }
 
 func (l *loop) restartPorts() restart.Ports {
-	return restart.Ports{System: l.ports.System, Start: func(ctx context.Context, request levels.OperationRequested) error {
+	return restart.Ports{System: l.ports.System, Start: func(ctx context.Context, request machine.OperationRequested) error {
 		_, _, err := l.features.operations.Start(ctx, request)
 
 		return err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const patchUnit = "patch.service"
@@ -21,7 +22,7 @@ func withPatchUnit(c *cluster) {
 func (c *cluster) beginPatchDay() *hardware {
 	c.t.Helper()
 	c.waitPermits()
-	if _, err := c.requestOn("n2", "", levels.OperationRequested{Kind: levels.OperationRollingReboot, Unit: patchUnit}); err != nil {
+	if _, err := c.requestOn("n2", "", machine.OperationRequested{Kind: levels.OperationRollingReboot, Unit: patchUnit}); err != nil {
 		c.t.Fatal(err)
 	}
 
@@ -93,7 +94,7 @@ func TestPatchDayStopsAtAUnitThatFails(t *testing.T) {
 				t.Errorf("%s shows %q", id, problems)
 			}
 		}
-		if _, err := c.requestOn("n1", "n3", levels.OperationRequested{Kind: levels.OperationQualify}); err != nil {
+		if _, err := c.requestOn("n1", "n3", machine.OperationRequested{Kind: levels.OperationQualify}); err != nil {
 			t.Fatal(err)
 		}
 		c.nodes["n1"].waitStatus("no problem", func(s *levels.Status) bool { return !slices.ContainsFunc(s.Diagnosis, isStopped) })
@@ -104,7 +105,7 @@ func TestPatchDayRefusesAMissingUnit(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		c.nodes["n2"].set(func() { clear(c.nodes["n2"].oneshots) })
-		_, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationRollingReboot, Unit: patchUnit, Force: true})
+		_, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationRollingReboot, Unit: patchUnit, Force: true})
 		requireRefusal(t, "patch day", err, "n2 cannot run patch.service: it is not installed")
 	}, withFiles, withPatchUnit)
 }
@@ -113,7 +114,7 @@ func TestCanceledPatchDayFinishesItsNode(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		m := c.beginPatchDay()
 		m.run("the unit", func() bool { return c.runsOf("n3") > 0 })
-		if _, err := c.requestOn("n2", "", levels.OperationRequested{Kind: levels.OperationRollingReboot, Cancels: true}); err != nil {
+		if _, err := c.requestOn("n2", "", machine.OperationRequested{Kind: levels.OperationRollingReboot, Cancels: true}); err != nil {
 			t.Fatal(err)
 		}
 		view := m.awaitRolling()

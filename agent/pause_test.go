@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -101,7 +102,7 @@ func TestPauseHoldsBackRecoveryAndOperations(t *testing.T) {
 		c.pause(time.Minute)
 		for _, kind := range []levels.OperationKind{levels.OperationSwitchover, levels.OperationDisqualify, levels.OperationRollingReboot} {
 			for _, isDryRun := range []bool{true, false} {
-				request := levels.OperationRequested{Kind: kind, Force: kind == levels.OperationDisqualify, DryRun: isDryRun, By: "bob"}
+				request := machine.OperationRequested{Kind: kind, Force: kind == levels.OperationDisqualify, DryRun: isDryRun, By: "bob"}
 				_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), request)
 				requireRefusal(t, kind.String(), err, "cssc resume")
 			}
@@ -125,7 +126,7 @@ func TestPauseOutlastsABootOfTheMaster(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		paused, h := c.pause(time.Hour), c.machines()
-		if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot}); err != nil {
+		if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot}); err != nil {
 			t.Fatal(err)
 		}
 		begin := time.Now()

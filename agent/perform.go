@@ -8,24 +8,25 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // recordAction saves, logs or collects an action before any client sees its effects.
-func (l *loop) recordAction(action levels.Action) {
+func (l *loop) recordAction(action machine.Action) {
 	l.Role.Observe(action)
 	switch action := action.(type) {
-	case levels.PersistQualified:
+	case machine.PersistQualified:
 		l.Disk.ChangeDurable(func(s *store.DurableState) { s.Qualified = action.Qualified })
-	case levels.Invoke, levels.NotifyCanceled, levels.StartUnits, levels.StopUnits, levels.ReleaseRole, levels.RequestSwitchover,
-		levels.LeaveCluster:
+	case machine.Invoke, machine.NotifyCanceled, machine.StartUnits, machine.StopUnits, machine.ReleaseRole, machine.RequestSwitchover,
+		machine.LeaveCluster:
 	// startParticipants and performNodeActions perform them.
-	case levels.ReportSequenceFinished:
+	case machine.ReportSequenceFinished:
 		// The started units are observed from then on. The delay keeps a handover from waiting for PID 1.
 		l.Resync.Within(resync.BusyInterval)
 		l.Disk.AppendHistory(action.Record)
 		l.Publisher.Add(action)
-	case levels.ReportDropped:
+	case machine.ReportDropped:
 		l.Journal.Log(journal.Dropped, "reason", action.Reason)
 	default:
 		l.Publisher.Add(action)
@@ -33,21 +34,21 @@ func (l *loop) recordAction(action levels.Action) {
 }
 
 // startParticipants starts callbacks and units in the order of the actions. Their results return as events.
-func (l *loop) startParticipants(actions []levels.Action) {
+func (l *loop) startParticipants(actions []machine.Action) {
 	for _, action := range actions {
 		switch action := action.(type) {
-		case levels.Invoke:
+		case machine.Invoke:
 			l.invoke(action)
-		case levels.NotifyCanceled:
+		case machine.NotifyCanceled:
 			l.ports.Bus.NotifyCanceled(action)
-		case levels.StartUnits:
+		case machine.StartUnits:
 			l.startUnits(action)
-		case levels.StopUnits:
+		case machine.StopUnits:
 			if action.Kill && l.Role.Decision().Lost && l.View.Run != nil && l.View.Run.Sequence == levels.Demote { // the policy fence
 				l.Role.Revoke(election.Term(l.View.Term))
 			}
 			l.Units.Stop(action)
-		case levels.ReportSequenceStarted:
+		case machine.ReportSequenceStarted:
 			if action.Sequence == levels.Demote {
 				_ = l.stepElection(election.DemoteStarted{})
 			}
@@ -57,9 +58,9 @@ func (l *loop) startParticipants(actions []levels.Action) {
 }
 
 // performNodeActions does what concerns the whole node, after the reason was published.
-func (l *loop) performNodeActions(now levels.Instant, actions []levels.Action) {
+func (l *loop) performNodeActions(now levels.Instant, actions []machine.Action) {
 	for _, action := range actions {
-		if release, ok := action.(levels.ReleaseRole); ok {
+		if release, ok := action.(machine.ReleaseRole); ok {
 			l.releaseRole(release.To)
 		}
 		for i := range l.Hooks {
@@ -81,7 +82,7 @@ func (l *loop) releaseRole(to levels.NodeID) {
 }
 
 // invoke sends a callback. If the bus refuses it, it has failed at once.
-func (l *loop) invoke(call levels.Invoke) {
+func (l *loop) invoke(call machine.Invoke) {
 	up := call.Position.Sequence == levels.Promote || call.Position.Sequence == levels.Init
 	makesPrimary := up && call.Info.Role == levels.RoleMaster
 	err := l.Election.RequireLease(makesPrimary, "call a component")
@@ -92,11 +93,11 @@ func (l *loop) invoke(call levels.Invoke) {
 		err = l.ports.Bus.Invoke(call)
 	}
 	if err != nil {
-		l.Push(levels.CallbackDone{Tag: call.Tag, Client: call.Registration.Client, Message: "callback could not be sent: " + err.Error()})
+		l.Push(machine.CallbackDone{Tag: call.Tag, Client: call.Registration.Client, Message: "callback could not be sent: " + err.Error()})
 	}
 }
 
-func (l *loop) startUnits(order levels.StartUnits) {
+func (l *loop) startUnits(order machine.StartUnits) {
 	group := order.Target.Group
 	masterOnly := (group == levels.RoleMaster.String() || group == levels.Promote.String()) && l.Levels.Role() == levels.RoleMaster
 	err := l.Election.RequireLease(masterOnly, "start "+order.Target.String())
@@ -104,7 +105,7 @@ func (l *loop) startUnits(order levels.StartUnits) {
 		err = l.Role.FilesError()
 	}
 	if err != nil {
-		l.Push(levels.TaskFinished{Task: order.Task, Err: err.Error()})
+		l.Push(machine.TaskFinished{Task: order.Task, Err: err.Error()})
 
 		return
 	}

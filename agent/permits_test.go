@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // soon is less than the time for which a new master delays permits.
@@ -15,7 +16,7 @@ const soon = 500 * time.Millisecond
 func (c *cluster) requireQuickRequest(asker, node levels.NodeID, kind levels.OperationKind) {
 	c.t.Helper()
 	began := time.Now()
-	id, err := c.requestOn(asker, node, levels.OperationRequested{Kind: kind})
+	id, err := c.requestOn(asker, node, machine.OperationRequested{Kind: kind})
 	if took := time.Since(began); err != nil || took > soon {
 		c.t.Errorf("%v asked on %s: %v after %v, want it begun within %v", kind, asker, err, took, soon)
 	}
@@ -51,12 +52,12 @@ func TestNewMasterGrantsNoSecondPermit(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		c.nodes["n3"].register(":1.5", &component{name: "data", takes: time.Minute}, "disqualify:0")
-		c.request("n3", levels.OperationRequested{Kind: levels.OperationDisqualify})
+		c.request("n3", machine.OperationRequested{Kind: levels.OperationDisqualify})
 		c.killAgent("n1")
 		time.Sleep(300 * time.Millisecond)
 		c.lives["n1"] = c.nodes["n1"].startAgent()
 		c.waitRole("n1", levels.RoleMaster)
-		if _, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationSwitchover}); !errors.Is(err, levels.ErrOperationInProgress) {
+		if _, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationSwitchover}); !errors.Is(err, levels.ErrOperationInProgress) {
 			t.Errorf("the switchover: %v, want it refused for the lock", err)
 		}
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // LeaseRecord contains the end of the lease of the master or the vice, for cssc-guard, cssc-address and the next agent. It is
@@ -24,10 +25,10 @@ type LeaseRecord interface {
 // Bus invokes the callbacks of clients and publishes the status. Only Alive blocks. It is implemented by
 // dbusapi.Server.
 type Bus interface {
-	Invoke(call levels.Invoke) error
-	NotifyCanceled(notice levels.NotifyCanceled)
+	Invoke(call machine.Invoke) error
+	NotifyCanceled(notice machine.NotifyCanceled)
 	// Publish first replaces the readable status, then sends the signals of the notices.
-	Publish(status *levels.Status, notices []levels.Action)
+	Publish(status *levels.Status, notices []machine.Action)
 	// Alive reports which of the clients are still connected.
 	Alive(ctx context.Context, clients []levels.ClientID) (map[levels.ClientID]bool, error)
 }

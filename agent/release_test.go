@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/wire/peerwire"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // releaseData was written by the agent of 0.7, with keys of [compat]: killed.zip has the state files of killed agents, and values.jsonl
@@ -91,7 +92,7 @@ func TestUpgradeResumesARun(t *testing.T) {
 			t.Errorf("tag %d, term %d, %d registrations, %d operations, problems %q; want %d, 2, 2, 2, none",
 				status.Pending[0].Tag, status.Term, len(status.Registrations), len(status.Operations), status.Problems, before.Tag)
 		}
-		if err := r.agent.Done(t.Context(), levels.CallbackDone{Tag: before.Tag, Client: ":1.5", OK: true}); err != nil {
+		if err := r.agent.Done(t.Context(), machine.CallbackDone{Tag: before.Tag, Client: ":1.5", OK: true}); err != nil {
 			t.Fatal(err)
 		}
 		status = w.waitUp()
@@ -149,7 +150,7 @@ func TestClusterOfTheFirstReleaseWritesItsFirstState(t *testing.T) {
 		if !stored.Locks["n3"].IsLocked || c.nodes["n3"].agent.Status().Qualified {
 			t.Errorf("the lock of n3 is lost: the cluster state is %+v", stored)
 		}
-		c.requireDoneOn("n2", "n3", levels.OperationRequested{Kind: levels.OperationQualify})
+		c.requireDoneOn("n2", "n3", machine.OperationRequested{Kind: levels.OperationQualify})
 	}, func(c *cluster) {
 		for id, w := range c.nodes {
 			if err := os.CopyFS(filepath.Join(w.dir, "var"), os.DirFS("testdata/0.1")); err != nil {

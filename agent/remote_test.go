@@ -14,10 +14,11 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // requestOn requests an operation on another node.
-func (c *cluster) requestOn(asker, node levels.NodeID, operation levels.OperationRequested) (levels.OperationID, error) {
+func (c *cluster) requestOn(asker, node levels.NodeID, operation machine.OperationRequested) (levels.OperationID, error) {
 	c.t.Helper()
 	operation.By = "uid 0"
 	id, _, err := c.nodes[asker].agent.OperationOn(c.t.Context(), node, operation)
@@ -26,7 +27,7 @@ func (c *cluster) requestOn(asker, node levels.NodeID, operation levels.Operatio
 }
 
 // requireDoneOn requests an operation on another node and requires that it is done.
-func (c *cluster) requireDoneOn(asker, node levels.NodeID, operation levels.OperationRequested) levels.OperationView {
+func (c *cluster) requireDoneOn(asker, node levels.NodeID, operation machine.OperationRequested) levels.OperationView {
 	c.t.Helper()
 	id, err := c.requestOn(asker, node, operation)
 	if err != nil {
@@ -60,9 +61,9 @@ func (c *cluster) operationNotices(node levels.NodeID) string {
 	c.nodes[node].set(func() {
 		for _, notice := range c.nodes[node].notices {
 			switch notice := notice.(type) {
-			case levels.ReportOperationStarted:
+			case machine.ReportOperationStarted:
 				told = append(told, "new "+notice.Operation.Kind.String()+" on "+string(notice.Operation.Node))
-			case levels.ReportOperationFinished:
+			case machine.ReportOperationFinished:
 				told = append(told, notice.Operation.Result.String()+" "+notice.Operation.Kind.String())
 			}
 		}
@@ -76,7 +77,7 @@ func (c *cluster) operationNotices(node levels.NodeID) string {
 func TestOperationsOnOtherNodes(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
-		locked := c.requireDoneOn("n3", "n2", levels.OperationRequested{Kind: levels.OperationDisqualify, Reason: "repair"})
+		locked := c.requireDoneOn("n3", "n2", machine.OperationRequested{Kind: levels.OperationDisqualify, Reason: "repair"})
 		if locked.Node != "n2" || locked.By != "uid 0" || locked.Reason != "repair" || locked.ID < remoteBase {
 			t.Errorf("the asker shows %+v", locked)
 		}
@@ -85,16 +86,16 @@ func TestOperationsOnOtherNodes(t *testing.T) {
 		if len(there) != 1 || there[0].By != "uid 0 on n3" || there[0].Reason != "repair" || there[0].ID != 1 {
 			t.Errorf("the node itself shows %+v", there)
 		}
-		c.requireDoneOn("n3", "n2", levels.OperationRequested{Kind: levels.OperationQualify})
+		c.requireDoneOn("n3", "n2", machine.OperationRequested{Kind: levels.OperationQualify})
 		c.waitRole("n2", levels.RoleSpare)
 
-		moved := c.requireDoneOn("n2", "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
+		moved := c.requireDoneOn("n2", "", machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
 		if moved.Node != "n1" || moved.To != "n2" {
 			t.Errorf("the switchover ran on %s to %s, want on n1 to n2", moved.Node, moved.To)
 		}
 		c.waitRole("n2", levels.RoleMaster)
 
-		c.requireDoneOn("n3", "n1", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModePoweroff})
+		c.requireDoneOn("n3", "n1", machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModePoweroff})
 		for range 100 { // the other voters must be able to elect a master first
 			if time.Sleep(10 * time.Millisecond); len(c.nodes["n1"].endings) > 0 {
 				break
@@ -124,28 +125,28 @@ func TestRemoteErrorsKeepTheirType(t *testing.T) {
 		if err := c.nodes["n2"].agent.Reload(c.t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		refuses := func(node levels.NodeID, operation levels.OperationRequested, want error, part string) {
+		refuses := func(node levels.NodeID, operation machine.OperationRequested, want error, part string) {
 			t.Helper()
 			_, err := c.requestOn("n3", node, operation)
 			if !errors.Is(err, want) || !strings.Contains(err.Error(), part) {
 				t.Errorf("%s of %s = %v, want %v with %q", operation.Kind, node, err, want, part)
 			}
 		}
-		refuses("n2", levels.OperationRequested{Kind: levels.OperationDisqualify}, levels.ErrRefused, "n2: refused: disqualify is not what other nodes may ask of this one; see security.remote_operations")
-		refuses("n2", levels.OperationRequested{Kind: levels.OperationQualify}, levels.ErrRefused, "n2: qualify: refused: the node is not locked")
-		refuses("n1", levels.OperationRequested{Kind: levels.OperationSwitchover, Mode: levels.ModeHalt}, levels.ErrInvalid, "mode")
-		refuses("n1", levels.OperationRequested{Kind: levels.OperationShutdown, CallbacksOnly: true}, levels.ErrInvalid, "callbacks-only")
-		refuses("n22", levels.OperationRequested{Kind: levels.OperationShutdown}, levels.ErrNoSuchNode, `"n22"; did you mean "n2"?`)
+		refuses("n2", machine.OperationRequested{Kind: levels.OperationDisqualify}, levels.ErrRefused, "n2: refused: disqualify is not what other nodes may ask of this one; see security.remote_operations")
+		refuses("n2", machine.OperationRequested{Kind: levels.OperationQualify}, levels.ErrRefused, "n2: qualify: refused: the node is not locked")
+		refuses("n1", machine.OperationRequested{Kind: levels.OperationSwitchover, Mode: levels.ModeHalt}, levels.ErrInvalid, "mode")
+		refuses("n1", machine.OperationRequested{Kind: levels.OperationShutdown, CallbacksOnly: true}, levels.ErrInvalid, "callbacks-only")
+		refuses("n22", machine.OperationRequested{Kind: levels.OperationShutdown}, levels.ErrNoSuchNode, `"n22"; did you mean "n2"?`)
 		c.nodes["n1"].register(":1.5", &component{name: "slow", takes: time.Minute}, "demote:0")
-		if _, err := c.requestOn("n3", "n1", levels.OperationRequested{Kind: levels.OperationDisqualify}); err != nil {
+		if _, err := c.requestOn("n3", "n1", machine.OperationRequested{Kind: levels.OperationDisqualify}); err != nil {
 			t.Fatal(err)
 		}
-		refuses("n1", levels.OperationRequested{Kind: levels.OperationDisqualify}, levels.ErrOperationInProgress, "disqualify by uid 0 on n3")
+		refuses("n1", machine.OperationRequested{Kind: levels.OperationDisqualify}, levels.ErrOperationInProgress, "disqualify by uid 0 on n3")
 		c.nodes["n3"].agent.WaitPublished(c.t.Context())
 		if shown := c.nodes["n3"].agent.Status().Operations; len(shown) != 1 {
 			t.Errorf("n3 shows %+v, want the one that was begun", shown)
 		}
-		if _, plan, err := c.nodes["n3"].agent.OperationOn(c.t.Context(), "n2", levels.OperationRequested{Kind: levels.OperationQualify, DryRun: true}); !errors.Is(err, levels.ErrRefused) {
+		if _, plan, err := c.nodes["n3"].agent.OperationOn(c.t.Context(), "n2", machine.OperationRequested{Kind: levels.OperationQualify, DryRun: true}); !errors.Is(err, levels.ErrRefused) {
 			t.Errorf("the plan of what is refused = %q, %v", plan, err)
 		}
 	})
@@ -155,7 +156,7 @@ func TestRemoteErrorsKeepTheirType(t *testing.T) {
 func TestPlansOfOtherNodes(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
-		ask := levels.OperationRequested{Kind: levels.OperationShutdown, DryRun: true}
+		ask := machine.OperationRequested{Kind: levels.OperationShutdown, DryRun: true}
 		id, plan, err := c.nodes["n3"].agent.OperationOn(c.t.Context(), "n1", ask)
 		_, want, _ := c.nodes["n1"].agent.Operation(c.t.Context(), ask)
 		if err != nil || id != 0 || len(plan) == 0 || !slices.Equal(plan, want) {
@@ -171,7 +172,7 @@ func TestLostResponsesStartNothingTwice(t *testing.T) {
 		c.network.mu.Lock()
 		c.network.lose = 2
 		c.network.mu.Unlock()
-		c.requireDoneOn("n3", "n2", levels.OperationRequested{Kind: levels.OperationDisqualify})
+		c.requireDoneOn("n3", "n2", machine.OperationRequested{Kind: levels.OperationDisqualify})
 		if there := c.nodes["n2"].agent.Status().Operations; len(there) != 1 {
 			t.Errorf("n2 shows %+v, want one operation", there)
 		}
@@ -183,7 +184,7 @@ func TestUnreachableNodes(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		c.killAgent("n2")
-		if _, err := c.requestOn("n3", "n2", levels.OperationRequested{Kind: levels.OperationDisqualify}); !errors.Is(err, levels.ErrUnreachable) ||
+		if _, err := c.requestOn("n3", "n2", machine.OperationRequested{Kind: levels.OperationDisqualify}); !errors.Is(err, levels.ErrUnreachable) ||
 			!strings.Contains(err.Error(), "disqualify on n2: nothing was asked of it") {
 			t.Errorf("a dead node = %v", err)
 		}
@@ -196,7 +197,7 @@ func TestUnreachableNodes(t *testing.T) {
 		c.network.mu.Lock()
 		c.network.lose = 3
 		c.network.mu.Unlock()
-		if _, err := c.requestOn("n3", "n2", levels.OperationRequested{Kind: levels.OperationDisqualify}); !errors.Is(err, context.DeadlineExceeded) ||
+		if _, err := c.requestOn("n3", "n2", machine.OperationRequested{Kind: levels.OperationDisqualify}); !errors.Is(err, context.DeadlineExceeded) ||
 			!strings.Contains(err.Error(), "it does not answer and may have begun") {
 			t.Errorf("a node that does not answer = %v", err)
 		}
@@ -211,7 +212,7 @@ func TestRemoteOperationWithTargetFailure(t *testing.T) {
 		c.nodes["n1"].register(":1.5", &component{name: "slow", takes: time.Minute}, "demote:1")
 		begin := func() levels.OperationID {
 			t.Helper()
-			id, err := c.requestOn("n3", "n1", levels.OperationRequested{Kind: levels.OperationDisqualify})
+			id, err := c.requestOn("n3", "n1", machine.OperationRequested{Kind: levels.OperationDisqualify})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -227,8 +228,8 @@ func TestRemoteOperationWithTargetFailure(t *testing.T) {
 		c.lives["n1"] = c.nodes["n1"].startAgent()
 		c.ends("n3", id, levels.ResultDone)
 		c.waitRole("n1", levels.RoleOffline)
-		c.requireDoneOn("n3", "n1", levels.OperationRequested{Kind: levels.OperationQualify})
-		c.requireDoneOn("n3", "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n1"})
+		c.requireDoneOn("n3", "n1", machine.OperationRequested{Kind: levels.OperationQualify})
+		c.requireDoneOn("n3", "", machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n1"})
 		c.waitRole("n1", levels.RoleMaster)
 
 		id = begin()
@@ -248,7 +249,7 @@ func TestShutdownOfAnotherNodeEnds(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		c.nodes["n2"].register(":1.5", &component{name: "slow", takes: 5 * time.Second}, "shut:last")
-		id, err := c.requestOn("n1", "n2", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
+		id, err := c.requestOn("n1", "n2", machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -266,7 +267,7 @@ func TestShutdownOfAnotherNodeEnds(t *testing.T) {
 		c.network.mu.Lock()
 		c.network.stuck = map[levels.NodeID]levels.GossipState{"n3": {Node: "n3", State: levels.StateDown, Left: true}} // n1 has not learned that n3 is back
 		c.network.mu.Unlock()
-		id, err = c.requestOn("n1", "n3", levels.OperationRequested{Kind: levels.OperationShutdown})
+		id, err = c.requestOn("n1", "n3", machine.OperationRequested{Kind: levels.OperationShutdown})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -285,7 +286,7 @@ func TestRemoteOperationWithRequesterFailure(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		c.nodes["n1"].register(":1.5", &component{name: "slow", takes: 5 * time.Second}, "demote:1")
-		first, err := c.requestOn("n3", "n1", levels.OperationRequested{Kind: levels.OperationDisqualify})
+		first, err := c.requestOn("n3", "n1", machine.OperationRequested{Kind: levels.OperationDisqualify})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -298,7 +299,7 @@ func TestRemoteOperationWithRequesterFailure(t *testing.T) {
 		if len(status.Operations) != 0 {
 			t.Errorf("n3 shows %+v after its restart", status.Operations)
 		}
-		second := c.requireDoneOn("n3", "n1", levels.OperationRequested{Kind: levels.OperationQualify})
+		second := c.requireDoneOn("n3", "n1", machine.OperationRequested{Kind: levels.OperationQualify})
 		if second.ID <= first {
 			t.Errorf("number %d after %d", second.ID, first)
 		}
@@ -311,11 +312,11 @@ func TestRemoteOperationWithRequesterLeaving(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		c.nodes["n1"].register(":1.5", &component{name: "slow", takes: 5 * time.Minute}, "demote:1")
-		id, err := c.requestOn("n3", "n1", levels.OperationRequested{Kind: levels.OperationDisqualify})
+		id, err := c.requestOn("n3", "n1", machine.OperationRequested{Kind: levels.OperationDisqualify})
 		if err != nil {
 			t.Fatal(err)
 		}
-		down := levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "test", Force: true}
+		down := machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "test", Force: true}
 		if _, _, err := c.nodes["n3"].agent.Operation(c.t.Context(), down); err != nil {
 			t.Fatal(err)
 		}

@@ -9,10 +9,11 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // send is for an event whose only result is an error.
-func (a *Agent) send(ctx context.Context, event levels.Event) error {
+func (a *Agent) send(ctx context.Context, event machine.Event) error {
 	_, err := a.loop.Ask(ctx, core.Request{Event: event})
 
 	return err
@@ -20,44 +21,44 @@ func (a *Agent) send(ctx context.Context, event levels.Event) error {
 
 // Register registers a callback.
 func (a *Agent) Register(ctx context.Context, registration levels.Registration) (levels.RegistrationID, error) {
-	result, err := a.loop.Ask(ctx, core.Request{Event: levels.Registered{Registration: registration}})
+	result, err := a.loop.Ask(ctx, core.Request{Event: machine.Registered{Registration: registration}})
 
 	return levels.RegistrationID(result.ID), err
 }
 
 // Unregister removes a registration.
 func (a *Agent) Unregister(ctx context.Context, client levels.ClientID, id levels.RegistrationID) error {
-	return a.send(ctx, levels.Unregistered{ID: id, Client: client})
+	return a.send(ctx, machine.Unregistered{ID: id, Client: client})
 }
 
 // Done reports the result of an invocation.
-func (a *Agent) Done(ctx context.Context, done levels.CallbackDone) error {
+func (a *Agent) Done(ctx context.Context, done machine.CallbackDone) error {
 	return a.send(ctx, done)
 }
 
 // ReportHealth reports whether a component of a client is healthy.
-func (a *Agent) ReportHealth(ctx context.Context, health levels.ComponentHealth) error {
+func (a *Agent) ReportHealth(ctx context.Context, health machine.ComponentHealth) error {
 	return a.send(ctx, health)
 }
 
 // SubscribeCancellation subscribes a client to SequenceCanceled.
 func (a *Agent) SubscribeCancellation(ctx context.Context, client levels.ClientID) error {
-	return a.send(ctx, levels.CancellationSubscribed{Client: client})
+	return a.send(ctx, machine.CancellationSubscribed{Client: client})
 }
 
 // Retry invokes the failed participants of a held run again.
 func (a *Agent) Retry(ctx context.Context, sequence levels.Sequence) error {
-	return a.send(ctx, levels.RetryRequested{Sequence: sequence})
+	return a.send(ctx, machine.RetryRequested{Sequence: sequence})
 }
 
 // Skip continues a held run without the failed participants.
 func (a *Agent) Skip(ctx context.Context, sequence levels.Sequence) error {
-	return a.send(ctx, levels.SkipRequested{Sequence: sequence})
+	return a.send(ctx, machine.SkipRequested{Sequence: sequence})
 }
 
 // Abort ends a held run as failed.
 func (a *Agent) Abort(ctx context.Context, sequence levels.Sequence) error {
-	return a.send(ctx, levels.AbortRequested{Sequence: sequence})
+	return a.send(ctx, machine.AbortRequested{Sequence: sequence})
 }
 
 // Sync starts the missing units of reached levels. It reads the members and their states first, which includes units that were enabled
@@ -69,21 +70,21 @@ func (a *Agent) Sync(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: sync: systemd cannot be asked: %s", levels.ErrTryAgain, err.Error())
 	}
-	if err := a.send(ctx, levels.MembersObserved{Members: members}); err != nil {
+	if err := a.send(ctx, machine.MembersObserved{Members: members}); err != nil {
 		return err
 	}
 	_ = a.loop.features.services.ReadUnits(asking) // a logind that hangs delays that, and must not keep the known units from starting
 
-	return a.send(ctx, levels.SyncRequested{})
+	return a.send(ctx, machine.SyncRequested{})
 }
 
 // ClientVanished reports that a client has disconnected.
 func (a *Agent) ClientVanished(client levels.ClientID) {
-	a.loop.Observe(levels.ClientVanished{Client: client})
+	a.loop.Observe(machine.ClientVanished{Client: client})
 }
 
 // BusLost reports that the connection to the bus is lost.
-func (a *Agent) BusLost() { a.loop.Observe(levels.BusLost{}) }
+func (a *Agent) BusLost() { a.loop.Observe(machine.BusLost{}) }
 
 // History returns the newest runs first, as JSON documents. A limit of 0 returns all.
 func (a *Agent) History(_ context.Context, limit int) ([]string, error) {

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // startResync reads the state of systemd in a task, one at a time, together with what the features want to know. Signals are only hints:
@@ -109,13 +110,13 @@ func (l *loop) findClients() host.Resync {
 		}
 	}, Apply: func() {
 		if l.Startup.AcceptsRequests = true; err != nil {
-			l.Push(levels.BusLost{})
+			l.Push(machine.BusLost{})
 
 			return
 		}
 		for _, client := range clients {
 			if !alive[client] {
-				l.Push(levels.ClientVanished{Client: client, WasUnwatched: true})
+				l.Push(machine.ClientVanished{Client: client, WasUnwatched: true})
 			}
 		}
 	}}
@@ -147,14 +148,14 @@ func (l *loop) applyResync(found resyncResult) {
 	l.Role.CheckFiles(found.mustReload)
 	if l.Startup.MustResume() {
 		l.Startup.IsResumed = true
-		l.Push(levels.Resumed{})
+		l.Push(machine.Resumed{})
 	}
 }
 
 func (l *loop) applyMembers(found resyncResult) {
 	if known := l.Units.Members; known == nil || !resync.SameMembers(found.Members, known) || !slices.Equal(found.Missing, l.Units.Missing) {
 		found.HasChangedMembers = known != nil
-		l.Push(levels.MembersObserved{Members: found.Members, Missing: found.Missing})
+		l.Push(machine.MembersObserved{Members: found.Members, Missing: found.Missing})
 		l.Units.SetMembers(found.Members, found.Missing)
 	}
 	for _, target := range found.Lost {
@@ -162,7 +163,7 @@ func (l *loop) applyMembers(found resyncResult) {
 		if isOutdated && l.Units.IsEmptyPlainTarget(target) || found.wasSyncing || found.Tasks != l.Units.Begun {
 			l.Resync.Within(resync.BusyInterval)
 		} else if !slices.Contains(l.View.LostTargets, target) {
-			l.Push(levels.TargetLost{Target: target})
+			l.Push(machine.TargetLost{Target: target})
 		}
 	}
 }
@@ -177,7 +178,7 @@ func (l *loop) applyEnded(found resyncResult) {
 	case found.Tasks != l.Units.Begun:
 		l.Resync.Request()
 	case !sameEnded(found.Ended, l.View.EndedMembers, found.synced):
-		l.Push(levels.MembersEnded{Members: found.Ended, DuringSync: found.wasSyncing, Synced: found.synced})
+		l.Push(machine.MembersEnded{Members: found.Ended, DuringSync: found.wasSyncing, Synced: found.synced})
 	}
 }
 

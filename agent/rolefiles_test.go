@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // heldRoles returns the roles whose files exist on the node.
@@ -44,7 +45,7 @@ func TestRoleFilesFollowTheRoles(t *testing.T) {
 		c.waitFormed()
 		c.requireRoleFiles("formed", "master", "vice", "-")
 		time.Sleep(time.Second) // until the new master grants permits
-		if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationSwitchover, By: "test"}); err != nil {
+		if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationSwitchover, By: "test"}); err != nil {
 			c.t.Fatal(err)
 		}
 		c.waitRole("n2", levels.RoleMaster)
@@ -125,7 +126,7 @@ func TestMissingRoleFilesReturn(t *testing.T) {
 		if w.heldRoles() != "master" || w.reloads != 0 {
 			t.Errorf("later the files %q and %d reloads, want that of the master again and none", w.heldRoles(), w.reloads)
 		}
-		if _, _, err := r.agent.Operation(t.Context(), levels.OperationRequested{Kind: levels.OperationDisqualify, By: "test", Force: true}); err != nil && !errors.Is(err, tasks.ErrStopped) {
+		if _, _, err := r.agent.Operation(t.Context(), machine.OperationRequested{Kind: levels.OperationDisqualify, By: "test", Force: true}); err != nil && !errors.Is(err, tasks.ErrStopped) {
 			t.Fatal(err)
 		}
 		w.waitStatus("locked", func(s *levels.Status) bool { return s.Role == levels.RoleOffline && s.Run == nil })

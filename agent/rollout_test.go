@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func (c *cluster) applyAs(id levels.NodeID, text string, request levels.ApplyRequest) levels.ApplyResult {
@@ -168,7 +169,7 @@ func TestApplyWithoutAMaster(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		for _, id := range []levels.NodeID{"n3", "n2", "n1"} {
-			c.request(id, levels.OperationRequested{Kind: levels.OperationDisqualify, Force: true})
+			c.request(id, machine.OperationRequested{Kind: levels.OperationDisqualify, Force: true})
 			c.waitEnded(id)
 		}
 		time.Sleep(10 * testLease)
@@ -193,7 +194,7 @@ func TestApplyOnANodeAlone(t *testing.T) {
 		life := w.startAgent()
 		w.waitUp()
 		c := &cluster{t: w.t, nodes: map[levels.NodeID]*testEnv{"n1": w}}
-		for i, request := range []levels.OperationRequested{
+		for i, request := range []machine.OperationRequested{
 			{Kind: levels.OperationDisqualify, Force: true}, {Kind: levels.OperationShutdown, Mode: levels.ModeNoboot},
 		} {
 			c.request("n1", request)
@@ -307,7 +308,7 @@ func TestApplyIsRefusedDuringAnOperation(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		c.nodes["n1"].register(":1.5", &component{name: "data", takes: 5 * testLease}, "demote:0")
-		c.request("n1", levels.OperationRequested{Kind: levels.OperationSwitchover})
+		c.request("n1", machine.OperationRequested{Kind: levels.OperationSwitchover})
 		if _, err := c.apply("n3", fileWithRuns(71)); !errors.Is(err, levels.ErrOperationInProgress) {
 			t.Errorf("apply during a switchover: %v", err)
 		}

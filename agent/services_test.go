@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/explain/eventlog"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -170,7 +171,7 @@ func TestServiceOfAllNodesOutlastsTheMastership(t *testing.T) {
 		c.waitPermits()
 		c.applyWeb(webService)
 		c.applyWeb(webService + "role = \"all\"\n")
-		switchover := levels.OperationRequested{Kind: levels.OperationSwitchover, By: "test"}
+		switchover := machine.OperationRequested{Kind: levels.OperationSwitchover, By: "test"}
 		if _, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), switchover); err != nil {
 			t.Fatal(err)
 		}
@@ -233,7 +234,7 @@ func TestCommandsAreLoggedOnBothNodes(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(5 * time.Second)
-		c.requireDoneOn("n2", "", levels.OperationRequested{Kind: levels.OperationSwitchover, Reason: "new memory"})
+		c.requireDoneOn("n2", "", machine.OperationRequested{Kind: levels.OperationSwitchover, Reason: "new memory"})
 		var entries []levels.LogEntry
 		for _, node := range []levels.NodeID{"n1", "n2"} {
 			log, err := other.NodeLog(c.t.Context(), node, 0)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestCanceledShutdownKeepsTheNode
@@ -43,7 +44,7 @@ func TestCanceledShutdownKeepsTheNode(t *testing.T) {
 		},
 		"after systemd has begun": func(w *testEnv, r *agentProcess) *agentProcess {
 			w.set(func() { w.stopping = true })
-			shutdown := levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot, By: "uid 0"}
+			shutdown := machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot, By: "uid 0"}
 			if _, _, err := r.agent.Operation(w.t.Context(), shutdown); err != nil {
 				w.t.Fatal(err)
 			}
@@ -69,7 +70,7 @@ func TestCanceledShutdownKeepsTheNode(t *testing.T) {
 				r.end() // a restart must not end the node
 				r = w.startAgent()
 				w.waitStatus("down", func(s *levels.Status) bool { return s.State == levels.StateDown })
-				if _, _, err := r.agent.Operation(t.Context(), levels.OperationRequested{Kind: levels.OperationStart, By: "uid 0"}); err != nil {
+				if _, _, err := r.agent.Operation(t.Context(), machine.OperationRequested{Kind: levels.OperationStart, By: "uid 0"}); err != nil {
 					t.Fatal(err)
 				}
 				if up := w.waitUp(); len(up.Problems) != 0 || len(w.endings) != 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -80,14 +81,14 @@ func (l *loop) tolerateDamage(topic string, err error) error {
 }
 
 // restoreMachine creates the machine from the snapshot and the events after it, or a new one.
-func (l *loop) restoreMachine(boot *store.BootState, c config.Config) *levels.Machine {
+func (l *loop) restoreMachine(boot *store.BootState, c config.Config) *machine.Machine {
 	if boot.Machine != nil {
-		machine, err := l.Disk.Replay(boot, c.Levels)
+		m, err := l.Disk.Replay(boot, c.Levels)
 		if err == nil {
 			l.Startup.IsRestored = true
 			l.Journal.Log(journal.AgentResumed, "version", l.Version, "events", len(boot.Events), "torn", boot.Torn)
 
-			return machine
+			return m
 		}
 		l.Journal.Log(journal.StateDamaged, "file", "the boot state", "error", err.Error())
 		l.Problems.Set("damaged boot", levels.ProblemStateDamaged,

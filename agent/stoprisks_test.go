@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // StopRisks goes by the name of a service: all nodes see the disk of "disk", only n1 that of "local", and only n1 sees that "mmp" is
@@ -63,7 +64,7 @@ func TestSharedDiskSwitchesOverAndYieldsToTheSetting(t *testing.T) {
 		c.waitPermits()
 		c.mustApply("n3", tableOf("", "n1", "n2", "n3")+disk)
 		c.waitHolder("n1")
-		c.requestOfMaster(levels.OperationRequested{Kind: levels.OperationSwitchover})
+		c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationSwitchover})
 		c.waitHolder("n2")
 		hash := c.nodes["n3"].agent.loop.Config().Hash
 		c.mustApply("n3", tableOf("[mastership]\nrequire_stopped = false\n", "n1", "n2", "n3")+disk)

@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // runStray starts a unit on the node without its agent, which gets a signal.
@@ -110,7 +111,7 @@ func TestStraysWithoutMaster(t *testing.T) {
 		w.addMember("master-1", "m.service")
 		r := w.startAgent()
 		w.waitUp()
-		if _, _, err := r.agent.Operation(w.t.Context(), levels.OperationRequested{Kind: levels.OperationDisqualify, By: "test", Force: true}); err != nil {
+		if _, _, err := r.agent.Operation(w.t.Context(), machine.OperationRequested{Kind: levels.OperationDisqualify, By: "test", Force: true}); err != nil {
 			w.t.Fatal(err)
 		}
 		w.waitStatus("locked", func(s *levels.Status) bool { return s.Role == levels.RoleOffline && s.Run == nil })

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/linux/fence"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -171,7 +172,7 @@ func TestPlannedWorkOnTwoNodesCutsNoPower(t *testing.T) {
 		for i, kind := range []levels.OperationKind{levels.OperationRollingReboot, levels.OperationClusterShutdown} {
 			p.pass(2 * testLease)
 			begin := time.Now()
-			if _, err := p.requestOn("n1", "", levels.OperationRequested{Kind: kind}); err != nil {
+			if _, err := p.requestOn("n1", "", machine.OperationRequested{Kind: kind}); err != nil {
 				p.t.Fatal(err)
 			}
 			p.run("both have rebooted", func() bool { return len(p.down) == 2*(i+1) && len(p.off) == 1 })

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // has gives a node a node table and a matching hash.
@@ -201,12 +202,12 @@ func TestNodesThatRanAloneBecomeOneCluster(t *testing.T) {
 				return slices.ContainsFunc(s.Nodes, func(node levels.NodeView) bool { return node.Node == other && node.OtherCluster })
 			})
 		}
-		c.request("n2", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
+		c.request("n2", machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot})
 		c.nodes["n2"].waitStatus("n2 to have left", func(s *levels.Status) bool { return s.State == levels.StateDown })
 		if err := c.nodes["n2"].agent.ForgetCluster(c.t.Context(), "test"); err != nil {
 			t.Fatal(err)
 		}
-		c.request("n2", levels.OperationRequested{Kind: levels.OperationStart})
+		c.request("n2", machine.OperationRequested{Kind: levels.OperationStart})
 		c.waitRole("n1", levels.RoleMaster)
 		c.waitRole("n2", levels.RoleSpare)
 		c.requireSingleMaster(time.Minute)

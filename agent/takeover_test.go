@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestMasterAsksBeforeItIsDemoted checks that a master keeps its role, and names the reason, if the other node reports
@@ -16,13 +17,13 @@ func TestMasterAsksBeforeItIsDemoted(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		n2, n3 := c.nodes["n2"], c.nodes["n3"]
-		request := func(operation levels.OperationRequested) string {
+		request := func(operation machine.OperationRequested) string {
 			operation.DryRun = true
 			_, _, err := c.nodes["n1"].agent.Operation(c.t.Context(), operation)
 
 			return problems.Text(err)
 		}
-		toN2 := levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"}
+		toN2 := machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"}
 		lead := levels.RoleTarget(levels.RoleMaster, 0)
 		for _, step := range []struct {
 			what   string
@@ -54,13 +55,13 @@ func TestMasterAsksBeforeItIsDemoted(t *testing.T) {
 		// If the vice can take over, the master does not wait for a node that it cannot reach.
 		c.network.isolate("n3")
 		begin := time.Now()
-		if got := request(levels.OperationRequested{Kind: levels.OperationSwitchover}); got != "" || time.Since(begin) > time.Second {
+		if got := request(machine.OperationRequested{Kind: levels.OperationSwitchover}); got != "" || time.Since(begin) > time.Second {
 			t.Errorf("switchover to the vice without n3: %q after %v", got, time.Since(begin))
 		}
 		c.network.heal()
 
 		// Without a target, the next node takes over; a lock is refused only if there is none.
-		lock := levels.OperationRequested{Kind: levels.OperationDisqualify}
+		lock := machine.OperationRequested{Kind: levels.OperationDisqualify}
 		n2.set(func() { n2.unstartable["lead.service"] = "gone" })
 		if got := request(lock); got != "" {
 			t.Errorf("lock although n3 can take over: %s", got)
@@ -69,11 +70,11 @@ func TestMasterAsksBeforeItIsDemoted(t *testing.T) {
 		if got := request(lock); !strings.Contains(got, "no other node can take over (n2: lead.service cannot be started there: gone; n3: ") {
 			t.Errorf("lock without a successor: %q", got)
 		}
-		reboot := levels.OperationRequested{Kind: levels.OperationRollingReboot}
+		reboot := machine.OperationRequested{Kind: levels.OperationRollingReboot}
 		if got, want := request(reboot), "no other node can take over (n2: lead.service cannot be started there: gone; n3: "; !strings.Contains(got, want) {
 			t.Errorf("rolling reboot without a successor: got %q, want %q", got, want)
 		}
-		for _, forced := range []levels.OperationRequested{lock, reboot} {
+		for _, forced := range []machine.OperationRequested{lock, reboot} {
 			forced.Force = true
 			if got := request(forced); got != "" {
 				t.Errorf("forced %v: %s", forced.Kind, got)
@@ -96,7 +97,7 @@ func TestAllNodesNameAMissingAttachedUnit(t *testing.T) {
 		n2.set(func() { n2.unstartable["lead.service"] = "lead.service cannot be started there: gone" })
 		time.Sleep(resync.IdleInterval)
 		c.requireDiskProblem("n2", levels.ProblemUnitUnstartable, "lead.service")
-		forced := levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", Force: true, DryRun: true}
+		forced := machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", Force: true, DryRun: true}
 		if _, _, err := n1.agent.Operation(c.t.Context(), forced); err != nil {
 			t.Errorf("forced switchover: %v", err)
 		}
@@ -111,12 +112,12 @@ func TestSwitchoverToNodeWithFailedPromoteIsRefused(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitFormed()
 		c.nodes["n2"].set(func() { c.nodes["n2"].failing["lead.service"] = 1 })
-		c.request("n1", levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
+		c.request("n1", machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"})
 		c.waitEnded("n1")
 		c.nodes["n2"].waitStatus("the back-off is over", func(s *levels.Status) bool { return s.FailedPromote != nil && s.Barred == nil })
 		c.waitRole("n2", levels.RoleSpare)
 		master := c.nodes["n2"].waitStatus("a master", func(s *levels.Status) bool { return s.MasterReady }).Master
-		again := levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"}
+		again := machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2"}
 		_, _, err := c.nodes[master].agent.Operation(c.t.Context(), again)
 		if want := "the last promote to master failed there: "; err == nil || !strings.Contains(err.Error(), want) ||
 			!strings.HasSuffix(err.Error(), "fix the cause, then run there: cssc sequence retry promote") {
@@ -137,7 +138,7 @@ func TestRollingRebootKeepsMasterWithoutSuccessor(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {
 		c.waitPermits()
 		m := c.machines()
-		if _, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationRollingReboot}); err != nil {
+		if _, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationRollingReboot}); err != nil {
 			t.Fatal(err)
 		}
 		for _, id := range []levels.NodeID{"n2", "n3"} {
@@ -162,7 +163,7 @@ func TestObstaclesReachTheRequester(t *testing.T) {
 		c.waitFormed()
 		n2 := c.nodes["n2"]
 		n2.set(func() { n2.members[levels.RoleTarget(levels.RoleMaster, 0)] = nil })
-		request := levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", DryRun: true}
+		request := machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", DryRun: true}
 		_, _, err := c.nodes["n3"].agent.OperationOn(c.t.Context(), "", request)
 		got := levels.ObstaclesOf(err)
 		if len(got) != 1 || got[0].Kind != levels.ProblemUnitDetached || got[0].Node != "n2" || got[0].Unit != "lead.service" ||

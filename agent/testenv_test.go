@@ -22,6 +22,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -127,7 +128,7 @@ type testEnv struct {
 	reloads  int
 	digest   string
 	notified []string
-	notices  []levels.Action
+	notices  []machine.Action
 	shown    []*levels.Status
 	journal  []string
 	appends  int
@@ -160,7 +161,7 @@ type component struct {
 func newWorld(t *testing.T) *testEnv {
 	t.Helper()
 	c := config.Config{
-		Levels: levels.DefaultConfig("n1"), Digest: "d1", Hash: "h1",
+		Levels: machine.DefaultConfig("n1"), Digest: "d1", Hash: "h1",
 		Shutdown: config.Shutdown{Timeout: 55 * time.Minute, Margin: 5 * time.Second, Emergency: 45 * time.Second},
 		Limits:   config.Limits{HistoryRuns: 50},
 	}

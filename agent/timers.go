@@ -3,6 +3,7 @@ package agent
 import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -28,7 +29,7 @@ func (l *loop) timerTable() []timers.Timer {
 			Deadline: func() instant { return timers.If(!l.Role.IsDecided(), l.Role.NoMasterAt()) },
 			Run:      func(instant) { l.Role.DecideNoMaster(levels.Term(l.Election.Machine.Summary().Term)) },
 		},
-		{Deadline: func() instant { return timers.If(l.wake != 0, l.wake) }, Run: func(instant) { l.Push(levels.Ticked{}) }},
+		{Deadline: func() instant { return timers.If(l.wake != 0, l.wake) }, Run: func(instant) { l.Push(machine.Ticked{}) }},
 		// A renewal makes the status stale without a batch, so each pass must read this deadline. The batch then publishes.
 		{Kind: timers.NoBatch, Deadline: l.Publisher.Deadline, Wake: l.Publisher.Wake, Run: func(instant) { l.eventful = true }},
 

@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/internal/wire/peerwire"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // withTooOldVice runs 0.8 on n1, 0.6 on n2 and 0.7 on n3.
@@ -47,9 +48,9 @@ func TestSwitchoverPassesOverATooOldNode(t *testing.T) {
 	for _, isForced := range []bool{false, true} {
 		runClusterTest(t, func(c *cluster) {
 			c.waitPermits()
-			_, err := c.requestOn("n1", "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", Force: isForced})
+			_, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", Force: isForced})
 			requireRefusal(c.t, "switchover to n2", err, "upgrade it to 0.7 first")
-			c.requireDoneOn("n1", "", levels.OperationRequested{Kind: levels.OperationSwitchover, Force: isForced})
+			c.requireDoneOn("n1", "", machine.OperationRequested{Kind: levels.OperationSwitchover, Force: isForced})
 			if got := c.servingNodes(); !slices.Equal(got, []levels.NodeID{"n3"}) {
 				t.Errorf("forced %t: %v serve, want n3", isForced, got)
 			}
@@ -147,7 +148,7 @@ func TestJoinerTakesTheSettingsOfTheCompatFiles(t *testing.T) {
 		}
 		c.restarted("n1")
 		c.waitRole("n1", levels.RoleMaster)
-		shutdown := levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "test"}
+		shutdown := machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "test"}
 		if _, _, err := joiner.agent.Operation(c.t.Context(), shutdown); err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/linux/watchdog"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // fakeWatchdog is a guard whose driver adds extra to each timeout.
@@ -117,7 +118,7 @@ func TestNodeWithRepeatedResetsGoesLast(t *testing.T) {
 		})
 		c.killAgent("n1")
 		c.waitRole("n3", levels.RoleMaster)
-		if _, _, err := n2.agent.Operation(c.t.Context(), levels.OperationRequested{Kind: levels.OperationQualify}); err != nil {
+		if _, _, err := n2.agent.Operation(c.t.Context(), machine.OperationRequested{Kind: levels.OperationQualify}); err != nil {
 			t.Fatal(err)
 		}
 		n2.waitStatus("the end of the back-off", func(s *levels.Status) bool { return len(s.Faults) == 0 })
@@ -155,7 +156,7 @@ func TestBackoffAfterResetsEndsInTime(t *testing.T) {
 				t.Errorf("the faults are %v, want %d", faults, want)
 			}
 		}
-		c.requireDoneOn("n1", "n1", levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n3"})
+		c.requireDoneOn("n1", "n1", machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n3"})
 	}, withWatchdogs(&fakeWatchdog{}, &fakeWatchdog{}, reset))
 }
 

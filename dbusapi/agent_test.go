@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // fakeAgent is a Backend that records its calls and returns prepared results.
@@ -23,12 +24,12 @@ type fakeAgent struct {
 	// open holds the open invocations in benchmarks, where no status is published.
 	open     map[levels.Tag]levels.ClientID
 	fail     map[string]error
-	requests []levels.OperationRequested
+	requests []machine.OperationRequested
 	history  []string
 	// hook is called with every request if it is set. The lock is not held then.
 	hook func(call string, subject any)
 	// done receives every accepted CallbackDone. calls receives the name of every call.
-	done chan levels.CallbackDone
+	done chan machine.CallbackDone
 	// health receives every accepted report as text.
 	health   chan string
 	vanished chan levels.ClientID
@@ -55,7 +56,7 @@ func newFakeAgent() *fakeAgent {
 		},
 		nextID: 7, nextTag: 1000, fail: map[string]error{}, subs: map[levels.ClientID]bool{},
 		history: []string{`{"run":3}`, `{"run":2}`, `{"run":1}`},
-		done:    make(chan levels.CallbackDone, 4096), health: make(chan string, 64), vanished: make(chan levels.ClientID, 64), lost: make(chan struct{}, 8),
+		done:    make(chan machine.CallbackDone, 4096), health: make(chan string, 64), vanished: make(chan levels.ClientID, 64), lost: make(chan struct{}, 8),
 	}
 }
 
@@ -105,7 +106,7 @@ func (a *fakeAgent) now() Status {
 }
 
 // operations returns the requested operations.
-func (a *fakeAgent) operations() []levels.OperationRequested {
+func (a *fakeAgent) operations() []machine.OperationRequested {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
@@ -113,13 +114,13 @@ func (a *fakeAgent) operations() []levels.OperationRequested {
 }
 
 // update changes the status and publishes it with the notices.
-func (a *fakeAgent) update(change func(*Status), notices ...levels.Action) {
+func (a *fakeAgent) update(change func(*Status), notices ...machine.Action) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.publish(change, notices...)
 }
 
-func (a *fakeAgent) publish(change func(*Status), notices ...levels.Action) {
+func (a *fakeAgent) publish(change func(*Status), notices ...machine.Action) {
 	if change != nil {
 		change(&a.status)
 	}
@@ -178,7 +179,7 @@ func (a *fakeAgent) Unregister(_ context.Context, client levels.ClientID, id lev
 	return fmt.Errorf("unregister %d: %w", id, levels.ErrNoSuchRegistration)
 }
 
-func (a *fakeAgent) Done(_ context.Context, done levels.CallbackDone) error {
+func (a *fakeAgent) Done(_ context.Context, done machine.CallbackDone) error {
 	if err := a.recordCall("Done", done); err != nil {
 		return err
 	}
@@ -208,7 +209,7 @@ func (a *fakeAgent) Done(_ context.Context, done levels.CallbackDone) error {
 }
 
 // ReportHealth accepts a report about a registered component.
-func (a *fakeAgent) ReportHealth(_ context.Context, health levels.ComponentHealth) error {
+func (a *fakeAgent) ReportHealth(_ context.Context, health machine.ComponentHealth) error {
 	if err := a.recordCall("ReportHealth", health); err != nil {
 		return err
 	}
@@ -237,7 +238,7 @@ func (a *fakeAgent) SubscribeCancellation(_ context.Context, client levels.Clien
 	return nil
 }
 
-func (a *fakeAgent) OperationOn(_ context.Context, node levels.NodeID, request levels.OperationRequested) (levels.OperationID, []string, error) {
+func (a *fakeAgent) OperationOn(_ context.Context, node levels.NodeID, request machine.OperationRequested) (levels.OperationID, []string, error) {
 	if err := a.recordCall("Operation", request); err != nil {
 		return 0, nil, err
 	}
@@ -254,7 +255,7 @@ func (a *fakeAgent) OperationOn(_ context.Context, node levels.NodeID, request l
 		ID: levels.OperationID(len(a.requests)), Kind: request.Kind, Node: cmp.Or(node, a.status.Node), Mode: request.Mode,
 		To: request.To, By: request.By, Reason: request.Reason, Step: "begin", Result: levels.ResultRunning, Started: 5_000_000,
 	}
-	a.publish(func(s *Status) { s.Operations = append(s.Operations, view) }, levels.ReportOperationStarted{Operation: view})
+	a.publish(func(s *Status) { s.Operations = append(s.Operations, view) }, machine.ReportOperationStarted{Operation: view})
 	if a.instant {
 		go a.finish(view.ID, levels.ResultDone, "")
 	}
@@ -269,7 +270,7 @@ func (a *fakeAgent) finish(id levels.OperationID, result levels.OperationResult,
 	for index := range a.status.Operations {
 		if o := &a.status.Operations[index]; o.ID == id {
 			o.Result, o.Error, o.Step, o.Ended = result, reason, "ended", 9_000_000
-			a.publish(nil, levels.ReportOperationFinished{Operation: *o})
+			a.publish(nil, machine.ReportOperationFinished{Operation: *o})
 		}
 	}
 }
@@ -389,7 +390,7 @@ func (a *fakeAgent) invoke(component string) levels.Tag {
 		a.publish(func(s *Status) {
 			s.Pending = append(s.Pending, levels.InvocationView{Tag: tag, Registration: r, Position: r.Position, Info: info})
 		})
-		if err := a.server.Invoke(levels.Invoke{Tag: tag, Registration: r, Position: r.Position, Info: info}); err != nil {
+		if err := a.server.Invoke(machine.Invoke{Tag: tag, Registration: r, Position: r.Position, Info: info}); err != nil {
 			panic(err)
 		}
 

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/plaintext"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // option is one allowed key of an a{sv} with its type.
@@ -156,8 +157,8 @@ func parseRegistration(body []any) (levels.Registration, error) {
 
 // parseOperation reads the arguments of RequestOperation and PlanOperation, except the node.
 // method.check has checked their types.
-func parseOperation(body []any) (levels.OperationRequested, error) {
-	var request levels.OperationRequested
+func parseOperation(body []any) (machine.OperationRequested, error) {
+	var request machine.OperationRequested
 	text, flags := body[0].(string), body[2].(uint64)
 	kind, err := levels.ParseOperationKind(text)
 	if err != nil {
@@ -170,7 +171,7 @@ func parseOperation(body []any) (levels.OperationRequested, error) {
 	if err != nil {
 		return request, err
 	}
-	request = levels.OperationRequested{Kind: kind, Reason: reason}
+	request = machine.OperationRequested{Kind: kind, Reason: reason}
 	request.Force, _ = values["force"].(bool)
 	request.CallbacksOnly, _ = values["callbacks-only"].(bool)
 	request.Unit, _ = values["run"].(string)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Backend is the interface of the agent that the server calls. All methods are safe for concurrent
@@ -14,12 +15,12 @@ type Backend interface {
 	WaitPublished(ctx context.Context)
 	Register(ctx context.Context, registration levels.Registration) (levels.RegistrationID, error)
 	Unregister(ctx context.Context, client levels.ClientID, id levels.RegistrationID) error
-	Done(ctx context.Context, done levels.CallbackDone) error
-	ReportHealth(ctx context.Context, health levels.ComponentHealth) error
+	Done(ctx context.Context, done machine.CallbackDone) error
+	ReportHealth(ctx context.Context, health machine.ComponentHealth) error
 	SubscribeCancellation(ctx context.Context, client levels.ClientID) error
 	// OperationOn starts an operation on a node. With DryRun it only returns the planned steps. An
 	// empty node means this node, or the master for a switchover or a cluster-wide operation.
-	OperationOn(ctx context.Context, node levels.NodeID, request levels.OperationRequested) (levels.OperationID, []string, error)
+	OperationOn(ctx context.Context, node levels.NodeID, request machine.OperationRequested) (levels.OperationID, []string, error)
 	Retry(ctx context.Context, sequence levels.Sequence) error
 	Skip(ctx context.Context, sequence levels.Sequence) error
 	Abort(ctx context.Context, sequence levels.Sequence) error

@@ -10,6 +10,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // echo is an object served by godbus itself, for comparison.
@@ -175,7 +176,7 @@ func (a *fakeAgent) invokeAll() {
 		a.nextTag++
 		info := levels.Info{Node: "n1", Cluster: "local", Master: "n1"}
 		a.open[tag] = r.Client
-		if err := a.server.Invoke(levels.Invoke{Tag: tag, Registration: r, Position: r.Position, Info: info}); err != nil {
+		if err := a.server.Invoke(machine.Invoke{Tag: tag, Registration: r, Position: r.Position, Info: info}); err != nil {
 			panic(err)
 		}
 	}

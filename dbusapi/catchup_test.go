@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestClientCatchesUp follows the option to the agent, and the flag back in the signal and in the list of open invocations.
@@ -22,7 +23,7 @@ func TestClientCatchesUp(t *testing.T) {
 		t.Errorf("the agent has %+v, want catch-up for process %d", r, os.Getpid())
 	}
 	for tag, isCatchUp := range map[levels.Tag]bool{5: true, 6: false} {
-		if err := server.Invoke(levels.Invoke{Tag: tag, Registration: r, Position: r.Position, CatchUp: isCatchUp}); err != nil {
+		if err := server.Invoke(machine.Invoke{Tag: tag, Registration: r, Position: r.Position, CatchUp: isCatchUp}); err != nil {
 			t.Fatal(err)
 		}
 		if got := receive(t, "a call", calls); got.CatchUp != isCatchUp {
@@ -46,7 +47,7 @@ func TestLibcsscCatchesUp(t *testing.T) {
 	if web.CatchUp || !db.CatchUp {
 		t.Errorf("the agent has %+v and %+v", web, db)
 	}
-	if err := server.Invoke(levels.Invoke{Tag: 5, Registration: db, Position: db.Position, CatchUp: true}); err != nil {
+	if err := server.Invoke(machine.Invoke{Tag: 5, Registration: db, Position: db.Position, CatchUp: true}); err != nil {
 		t.Fatal(err)
 	}
 	p.ReadLine("callback 0x1 init 3 flags=8 .*")

@@ -18,6 +18,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestPipelinedCallsKeepTheirOrder sends 2000 calls without waiting for the replies. At most half
@@ -27,7 +28,7 @@ func TestPipelinedCallsKeepTheirOrder(t *testing.T) {
 	conn := bus.Connect(t)
 	const calls = 2000
 	var arrived list[levels.Tag]
-	server.agent.setHook(func(_ string, subject any) { arrived.add(subject.(levels.CallbackDone).Tag) })
+	server.agent.setHook(func(_ string, subject any) { arrived.add(subject.(machine.CallbackDone).Tag) })
 	window := make(chan struct{}, MaxQueuedPerClient/2)
 	answers := make(chan *dbus.Call, calls)
 	answered := make(chan struct{})
@@ -282,9 +283,9 @@ func TestLongReasonsAreShortened(t *testing.T) {
 	var reasons list[string]
 	server.agent.setHook(func(_ string, subject any) {
 		switch subject := subject.(type) {
-		case levels.CallbackDone:
+		case machine.CallbackDone:
 			reasons.add(subject.Message)
-		case levels.ComponentHealth:
+		case machine.ComponentHealth:
 			reasons.add(subject.Component + " " + subject.Reason)
 		}
 	})
@@ -457,7 +458,7 @@ func TestStuckClientDoesNotDelayOthers(t *testing.T) {
 	for tag := range levels.Tag(200) {
 		for range 50 { // 10 MB of unread signals, far more than the agent ever sends
 			r.Component = strings.Repeat("x", 800)
-			_ = server.Invoke(levels.Invoke{Tag: tag, Registration: r, Position: r.Position})
+			_ = server.Invoke(machine.Invoke{Tag: tag, Registration: r, Position: r.Position})
 		}
 		if _, err = client.Status(testContext(t)); err != nil {
 			t.Fatal(err)
@@ -477,7 +478,7 @@ func TestStuckBusDoesNotBlockAgent(t *testing.T) {
 	resumed := sync.OnceFunc(func() { _ = syscall.Kill(pid, syscall.SIGCONT) })
 	defer resumed()
 	// The client does not exist, so that only the bus matters.
-	invoke := levels.Invoke{Tag: 1, Registration: levels.Registration{Component: "naming", Client: ":1.99999"}, Position: position(levels.Shut, 3)}
+	invoke := machine.Invoke{Tag: 1, Registration: levels.Registration{Component: "naming", Client: ":1.99999"}, Position: position(levels.Shut, 3)}
 	began := time.Now()
 	var err error
 	for range 4 * maxOutgoing {
@@ -485,7 +486,7 @@ func TestStuckBusDoesNotBlockAgent(t *testing.T) {
 			break
 		}
 	}
-	server.agent.update(func(s *Status) { s.Role = levels.RoleVice }, levels.ReportStateChanged{Role: levels.RoleVice, OldRole: levels.RoleMaster})
+	server.agent.update(func(s *Status) { s.Role = levels.RoleVice }, machine.ReportStateChanged{Role: levels.RoleVice, OldRole: levels.RoleMaster})
 	if took := time.Since(began); took > writeTimeout/2 {
 		t.Errorf("it took %v", took)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/cplayer"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // called matches the line that the test program prints for a callback. The group is the tag.
@@ -34,13 +35,13 @@ func TestLibcsscAnswersCallbacks(t *testing.T) {
 	}
 	p.Exchange("register naming shut -1 hold", "register OK")
 	r := server.agent.now().Registrations[1]
-	if err := server.Invoke(levels.Invoke{Tag: 5, Registration: r, Position: r.Position, Noboot: true}); err != nil {
+	if err := server.Invoke(machine.Invoke{Tag: 5, Registration: r, Position: r.Position, Noboot: true}); err != nil {
 		t.Fatal(err)
 	}
 	p.ReadLine("callback 0x2 shut -1 flags=1 node= cluster= state=.* role=unknown term=0 master= vice=")
 	p.Exchange("register web master-change 0 hold", "register OK")
 	r = server.agent.now().Registrations[2]
-	if err := server.Invoke(levels.Invoke{Tag: 6, Registration: r, Position: r.Position, Failover: true}); err != nil {
+	if err := server.Invoke(machine.Invoke{Tag: 6, Registration: r, Position: r.Position, Failover: true}); err != nil {
 		t.Fatal(err)
 	}
 	p.ReadLine("callback 0x3 master-change 0 flags=2 .*")
@@ -121,7 +122,7 @@ func TestLibcsscNeedsOneDescriptorAndPoll(t *testing.T) {
 	p.Exchange("readable 0", "readable 0")
 	r := server.agent.now().Registrations[0]
 	for tag := range levels.Tag(3) {
-		if err := server.Invoke(levels.Invoke{Tag: tag + 1, Registration: r, Position: r.Position}); err != nil {
+		if err := server.Invoke(machine.Invoke{Tag: tag + 1, Registration: r, Position: r.Position}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -147,16 +148,16 @@ func TestLibcsscReportsCancellation(t *testing.T) {
 	server.agent.invoke("other")
 	other := p.ReadLine(`callback (0x[0-9a-f]+) shut 1 .*`)[0]
 	r := server.agent.now().Registrations
-	server.NotifyCanceled(levels.NotifyCanceled{Clients: []levels.ClientID{r[0].Client}, Sequence: levels.Init, LastLevel: 3})
+	server.NotifyCanceled(machine.NotifyCanceled{Clients: []levels.ClientID{r[0].Client}, Sequence: levels.Init, LastLevel: 3})
 	p.ReadLine("canceled init 3")
 	p.Exchange("done "+naming+" 0", "done ESRCH .*")
 	p.Exchange("done "+other+" 0", "done OK")
 	// A canceled invocation that was not delivered yet is dropped.
 	p.Exchange("poll off", "poll OK")
-	if err := server.Invoke(levels.Invoke{Tag: 77, Registration: r[0], Position: r[0].Position}); err != nil {
+	if err := server.Invoke(machine.Invoke{Tag: 77, Registration: r[0], Position: r[0].Position}); err != nil {
 		t.Fatal(err)
 	}
-	server.NotifyCanceled(levels.NotifyCanceled{Clients: []levels.ClientID{r[0].Client}, Sequence: levels.Init, LastLevel: levels.Last})
+	server.NotifyCanceled(machine.NotifyCanceled{Clients: []levels.ClientID{r[0].Client}, Sequence: levels.Init, LastLevel: levels.Last})
 	p.Exchange("info", "info OK .*")
 	p.Exchange("poll on", "poll OK")
 	p.ReadLine("canceled init -1")
@@ -175,7 +176,7 @@ func TestLibcsscStartsNoCallbackOfASequenceThatWasCanceledMeanwhile(t *testing.T
 	p.Exchange("info", "info OK .*") // the reply arrives after the signals
 	p.Exchange("dispatch", "callback .*")
 	client := server.agent.now().Registrations[0].Client
-	server.NotifyCanceled(levels.NotifyCanceled{Clients: []levels.ClientID{client}, Sequence: levels.Promote, LastLevel: 1})
+	server.NotifyCanceled(machine.NotifyCanceled{Clients: []levels.ClientID{client}, Sequence: levels.Promote, LastLevel: 1})
 	p.Exchange("", "info OK .*")
 	p.ReadLine("canceled promote 1")
 	p.ReadLine("dispatch OK")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/privatebus"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // waitListed waits until the agent has a registration of the component.
@@ -92,7 +93,7 @@ func TestLibcsscFindsMissedInvocation(t *testing.T) {
 	})
 	restarted := bus.serve(t, server.agent)
 	tag := p.ReadLine(`callback (0x[0-9a-f]+) init 3 flags=1 .*`)[0]
-	resume := levels.Invoke{Tag: 77, Registration: r, Position: r.Position, Resume: true}
+	resume := machine.Invoke{Tag: 77, Registration: r, Position: r.Position, Resume: true}
 	if err := restarted.Invoke(resume); err != nil {
 		t.Fatal(err)
 	}
@@ -178,7 +179,7 @@ func TestLibcsscSurvivesBusRestart(t *testing.T) {
 		p.Exchange("done "+tag+" 0", "done ESRCH .*")
 		p.Exchange("done "+next+" 0", "done OK")
 		r := server.agent.now().Registrations[0]
-		server.NotifyCanceled(levels.NotifyCanceled{Clients: []levels.ClientID{r.Client}, Sequence: levels.Demote, LastLevel: 2})
+		server.NotifyCanceled(machine.NotifyCanceled{Clients: []levels.ClientID{r.Client}, Sequence: levels.Demote, LastLevel: 2})
 		p.ReadLine("canceled demote 2")
 	}
 }

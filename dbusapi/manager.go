@@ -10,6 +10,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // managerMethods returns the methods of the Manager interface. A test compares them with the XML
@@ -141,7 +142,7 @@ func (s *Server) prepareDone(c *call) (preparedCall, error) {
 	if status != StatusDone && status != StatusError {
 		return preparedCall{}, fmt.Errorf("done: %w: status %d, want %d (done) or %d (error)", levels.ErrInvalid, status, StatusDone, StatusError)
 	}
-	done := levels.CallbackDone{Client: c.client(), Tag: levels.Tag(tag), OK: status == StatusDone, Message: failureText(message)}
+	done := machine.CallbackDone{Client: c.client(), Tag: levels.Tag(tag), OK: status == StatusDone, Message: failureText(message)}
 
 	return preparedCall{run: func(ctx context.Context) ([]any, error) {
 		return nil, s.backend.Done(ctx, done)
@@ -149,7 +150,7 @@ func (s *Server) prepareDone(c *call) (preparedCall, error) {
 }
 
 func (s *Server) prepareHealth(c *call) (preparedCall, error) {
-	health := levels.ComponentHealth{
+	health := machine.ComponentHealth{
 		Client: c.client(), Component: c.body[0].(string), OK: c.body[1].(bool), Reason: failureText(c.body[2].(string)),
 	}
 	if err := checkComponent(health.Component); err != nil {
@@ -194,7 +195,7 @@ func (s *Server) prepareOperation(verb string, dryRun bool) preparer {
 }
 
 // operationCall returns the call that starts or plans an operation. self is the name of this node.
-func (s *Server) operationCall(request levels.OperationRequested, node, self levels.NodeID) preparedCall {
+func (s *Server) operationCall(request machine.OperationRequested, node, self levels.NodeID) preparedCall {
 	return preparedCall{
 		runsCode: request.Unit != "",
 		details: map[string]string{

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestInvalidInputIsRejected checks error name and text for invalid arguments of every method. The
@@ -200,10 +201,10 @@ func TestEveryMethodReachesTheAgent(t *testing.T) {
 	}
 	requests := server.agent.operations()
 	uid := requests[0].By
-	if requests[0] != (levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, Force: true, Reason: "why", By: uid}) || !strings.HasPrefix(uid, "uid ") {
+	if requests[0] != (machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, Force: true, Reason: "why", By: uid}) || !strings.HasPrefix(uid, "uid ") {
 		t.Errorf("first request is %+v", requests[0])
 	}
-	if requests[1] != (levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", DryRun: true, By: uid}) {
+	if requests[1] != (machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", DryRun: true, By: uid}) {
 		t.Errorf("second request is %+v", requests[1])
 	}
 	if others := strings.Join(calls[7:], ", "); others != "Retry init, Skip promote, Abort demote, Sync <nil>, Reload <nil>, "+
@@ -273,7 +274,7 @@ func TestEveryErrorHasAName(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, body, _ := strings.Cut(string(table), "func errorNames()")
-	for file, prefix := range map[string]string{"../levels/api_errors.go": "levels.", "errors.go": ""} {
+	for file, prefix := range map[string]string{"../levels/errors.go": "levels.", "errors.go": ""} {
 		source, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func lostPeer() levels.PeerChange {
@@ -28,7 +29,7 @@ func TestClientGetsNotifications(t *testing.T) {
 		t.Fatalf("got the status %+v, %v", status, err)
 	}
 	lb, db := server.agent.now().Registrations[0], server.agent.now().Registrations[1]
-	for _, call := range []levels.Invoke{
+	for _, call := range []machine.Invoke{
 		{Tag: 5, Registration: lb, Position: lb.Position, Peer: lostPeer(), Initial: true},
 		{Tag: 6, Registration: db, Position: db.Position, Failover: true},
 	} {
@@ -41,7 +42,7 @@ func TestClientGetsNotifications(t *testing.T) {
 		}
 	}
 	ofNode, ofReconnect := receive(t, "a context", contexts), receive(t, "a context", contexts)
-	server.NotifyCanceled(levels.NotifyCanceled{Clients: []levels.ClientID{db.Client}, Sequence: levels.Reconnect, LastLevel: 2})
+	server.NotifyCanceled(machine.NotifyCanceled{Clients: []levels.ClientID{db.Client}, Sequence: levels.Reconnect, LastLevel: 2})
 	select {
 	case <-ofReconnect.Done():
 	case <-testContext(t).Done():
@@ -67,16 +68,16 @@ func TestLibcsscGetsNotifications(t *testing.T) {
 	p.Exchange("register db reconnect 2 hold", "register OK")
 	p.Exchange("notify", "notify OK")
 	lb, db := server.agent.now().Registrations[0], server.agent.now().Registrations[1]
-	if err := server.Invoke(levels.Invoke{Tag: 5, Registration: lb, Position: lb.Position, Peer: lostPeer(), Initial: true}); err != nil {
+	if err := server.Invoke(machine.Invoke{Tag: 5, Registration: lb, Position: lb.Position, Peer: lostPeer(), Initial: true}); err != nil {
 		t.Fatal(err)
 	}
 	p.ReadLine("callback 0x1 node-change 0 flags=4 .*")
-	if err := server.Invoke(levels.Invoke{Tag: 6, Registration: db, Position: db.Position, Failover: true}); err != nil {
+	if err := server.Invoke(machine.Invoke{Tag: 6, Registration: db, Position: db.Position, Failover: true}); err != nil {
 		t.Fatal(err)
 	}
 	p.ReadLine("callback 0x2 reconnect 2 flags=2 .*")
 	p.Exchange("peer 0x2", "peer EINVAL .* one of reconnect, not of node-change")
-	server.NotifyCanceled(levels.NotifyCanceled{Clients: []levels.ClientID{db.Client}, Sequence: levels.Reconnect, LastLevel: 2})
+	server.NotifyCanceled(machine.NotifyCanceled{Clients: []levels.ClientID{db.Client}, Sequence: levels.Reconnect, LastLevel: 2})
 	p.ReadLine("canceled reconnect 2")
 	p.Exchange("peer 0x2", "peer ESRCH .*")
 	p.Exchange("peer 0x1", "peer OK n2 2001:db8::2 3")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/privatebus"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestClientMethodsCallTheAgent checks the request that each client method sends.
@@ -74,10 +75,10 @@ func TestClientMethodsCallTheAgent(t *testing.T) {
 	}
 	requests := server.agent.operations()
 	by := requests[0].By
-	if requests[0] != (levels.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", Force: true, Reason: "r", By: by, DryRun: true}) {
+	if requests[0] != (machine.OperationRequested{Kind: levels.OperationSwitchover, To: "n2", Force: true, Reason: "r", By: by, DryRun: true}) {
 		t.Errorf("planned %+v", requests[0])
 	}
-	if requests[1] != (levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeHalt, CallbacksOnly: true, By: by}) {
+	if requests[1] != (machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeHalt, CallbacksOnly: true, By: by}) {
 		t.Errorf("requested %+v", requests[1])
 	}
 	if got := strings.Join(recorded.all()[3:], ", "); got != "NodeStatus n2, NodeHistory n2, History 2, History 2, Retry init, Skip shut, Abort promote, Sync <nil>, Reload <nil>, "+
@@ -115,7 +116,7 @@ func TestWaitOperationSurvivesAgentRestart(t *testing.T) {
 		subscribed = len(client.subscriptions) == 1
 		client.mu.Unlock()
 	}
-	server.agent.update(nil, levels.ReportMasterReady{Node: "n1"})
+	server.agent.update(nil, machine.ReportMasterReady{Node: "n1"})
 	server.stop()
 	bus.serve(t, server.agent)
 	server.agent.finish(id, levels.ResultDone, "")

@@ -13,7 +13,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // systemPolicy is the default policy of a system bus.
@@ -174,7 +174,7 @@ func TestPolicyLetsUsersReadButNotEavesdrop(t *testing.T) {
 	if err := client.Done(testContext(t), receive(t, "the invocation", calls).call.Tag, nil); err != nil {
 		t.Fatal(err)
 	}
-	server.agent.update(nil, levels.ReportMasterReady{Node: "n1"})
+	server.agent.update(nil, machine.ReportMasterReady{Node: "n1"})
 	receive(t, "the broadcast", broadcasts)
 	if count := overheard.Load(); count != 0 {
 		t.Errorf("%d messages to others were received", count)

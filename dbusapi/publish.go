@@ -8,12 +8,13 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Publish makes the status readable and sends the signals: first the changed properties, one signal
 // for each object, then the notices in order. It never blocks. Signals are lost if the bus does not
 // accept them, but the properties stay correct. Only the agent's event loop calls it.
-func (s *Server) Publish(status *Status, notices []levels.Action) {
+func (s *Server) Publish(status *Status, notices []machine.Action) {
 	before := s.snapshot.Swap(newSnapshot(status))
 	if before == nil {
 		before = newSnapshot(&Status{})
@@ -44,7 +45,7 @@ func (s *session) send(message *dbus.Message) {
 }
 
 // Invoke sends the signal Callback to the registered client. An error means that it was not sent.
-func (s *Server) Invoke(invoke levels.Invoke) error {
+func (s *Server) Invoke(invoke machine.Invoke) error {
 	r := &invoke.Registration
 	current := s.session.Load()
 	if current == nil {
@@ -63,7 +64,7 @@ func (s *Server) Invoke(invoke levels.Invoke) error {
 }
 
 // NotifyCanceled sends the signal SequenceCanceled to the clients.
-func (s *Server) NotifyCanceled(notice levels.NotifyCanceled) {
+func (s *Server) NotifyCanceled(notice machine.NotifyCanceled) {
 	current := s.session.Load()
 	if current == nil {
 		return
@@ -158,24 +159,24 @@ func managerSignal(member string, body ...any) *dbus.Message {
 
 // noticeSignal returns the signal for a notice, or nil if only the journal or a property reports
 // it.
-func noticeSignal(notice levels.Action, status *Status) *dbus.Message {
+func noticeSignal(notice machine.Action, status *Status) *dbus.Message {
 	switch n := notice.(type) {
-	case levels.ReportMasterReady:
+	case machine.ReportMasterReady:
 		return managerSignal("MasterReady", string(n.Node), uint64(n.Term), map[string]dbus.Variant{})
-	case levels.ReportStateChanged:
+	case machine.ReportStateChanged:
 		if n.Role == n.OldRole {
 			return nil
 		}
 
 		return managerSignal("RoleChanged", string(status.Node), n.Role.String(), n.OldRole.String(),
 			uint64(status.Term), map[string]dbus.Variant{})
-	case levels.ReportSequenceStarted:
+	case machine.ReportSequenceStarted:
 		return managerSignal("SequenceStarted", uint64(n.Run), n.Sequence.String(), n.Cause,
 			map[string]dbus.Variant{"term": dbus.MakeVariant(uint64(n.Term))})
-	case levels.ReportLevelReached:
+	case machine.ReportLevelReached:
 		return managerSignal("LevelReached", uint64(n.Run), n.Position.Sequence.String(), int32(n.Position.Level),
 			map[string]dbus.Variant{})
-	case levels.ReportSequenceFinished:
+	case machine.ReportSequenceFinished:
 		return managerSignal("SequenceFinished", uint64(n.Record.Run), n.Record.Sequence.String(), n.Record.Outcome,
 			map[string]dbus.Variant{
 				"reason": dbus.MakeVariant(printable(n.Record.Reason)),
@@ -183,7 +184,7 @@ func noticeSignal(notice levels.Action, status *Status) *dbus.Message {
 				"role":   dbus.MakeVariant(n.Record.Role.String()),
 				"term":   dbus.MakeVariant(uint64(n.Record.Term)),
 			})
-	case levels.ReportFailed:
+	case machine.ReportFailed:
 		info := map[string]dbus.Variant{"kind": dbus.MakeVariant(n.Participant.Kind.String())}
 		if n.Run == 0 && n.Policy == levels.PolicyInherit {
 			info["after_start"] = dbus.MakeVariant(true)
@@ -196,9 +197,9 @@ func noticeSignal(notice levels.Action, status *Status) *dbus.Message {
 
 		return managerSignal("ComponentFailed", n.Participant.Name, n.Participant.Position.Sequence.String(),
 			int32(n.Participant.Position.Level), printable(n.Participant.Reason), info)
-	case levels.ReportOperationStarted:
+	case machine.ReportOperationStarted:
 		return operationSignal("OperationNew", &n.Operation)
-	case levels.ReportOperationFinished:
+	case machine.ReportOperationFinished:
 		return operationSignal("OperationRemoved", &n.Operation)
 	default:
 		return nil // properties, qualifiedSignals or only the journal report it

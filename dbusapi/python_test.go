@@ -16,6 +16,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // pythonSource is the directory of the Python client. CSSC_PYTHON_CLIENT names another one, which
@@ -106,12 +107,12 @@ func (s *pythonEnv) runCommand(words []string) string {
 	case "notify": // calls the newest registration about a lost node
 		all := agent.now().Registrations
 		r := all[len(all)-1]
-		if err := s.server.Invoke(levels.Invoke{Tag: 99, Registration: r, Position: r.Position, Peer: lostPeer(), Initial: true}); err != nil {
+		if err := s.server.Invoke(machine.Invoke{Tag: 99, Registration: r, Position: r.Position, Peer: lostPeer(), Initial: true}); err != nil {
 			s.t.Error(err)
 		}
 	case "catch-up": // calls each registration, as a catch-up if it has asked for that
 		for _, r := range agent.now().Registrations {
-			if err := s.server.Invoke(levels.Invoke{Tag: levels.Tag(r.ID), Registration: r, Position: r.Position, CatchUp: r.CatchUp}); err != nil {
+			if err := s.server.Invoke(machine.Invoke{Tag: levels.Tag(r.ID), Registration: r, Position: r.Position, CatchUp: r.CatchUp}); err != nil {
 				s.t.Error(err)
 			}
 		}
@@ -181,7 +182,7 @@ func (s *pythonEnv) simulateFault(words []string) string {
 		s.loseReply()
 	case "ready":
 		term, _ := strconv.ParseUint(words[1], 10, 64)
-		agent.update(func(status *Status) { status.Term = levels.Term(term) }, levels.ReportMasterReady{Node: "n1", Term: levels.Term(term)})
+		agent.update(func(status *Status) { status.Term = levels.Term(term) }, machine.ReportMasterReady{Node: "n1", Term: levels.Term(term)})
 	case "finish":
 		id, _ := strconv.ParseUint(words[1], 10, 64)
 		agent.finish(levels.OperationID(id), levels.ResultFailed, "db did not stop")
@@ -224,7 +225,7 @@ func (s *pythonEnv) cancel(word string) {
 	})
 	agent.mu.Unlock()
 	agent.update(func(status *Status) { status.Pending = nil })
-	s.server.NotifyCanceled(levels.NotifyCanceled{Clients: clients, Sequence: sequence, LastLevel: 3})
+	s.server.NotifyCanceled(machine.NotifyCanceled{Clients: clients, Sequence: sequence, LastLevel: 3})
 }
 
 // loseReply breaks the agent's connection after it has received the next Done and before it

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/privatebus"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestDoneSurvivesAgentRestart restarts the agent during a callback. Done must wait for it, and the
@@ -115,14 +116,14 @@ func TestMissedInvocationIsFound(t *testing.T) {
 		t.Fatalf("invocation is %+v", got)
 	}
 	// A restarted agent sends it again. The client ignores the repetition.
-	if err := restarted.Invoke(levels.Invoke{Tag: 77, Registration: r, Position: r.Position, Resume: true}); err != nil {
+	if err := restarted.Invoke(machine.Invoke{Tag: 77, Registration: r, Position: r.Position, Resume: true}); err != nil {
 		t.Fatal(err)
 	}
 	if err := client.Done(testContext(t), 77, nil); err != nil {
 		t.Fatal(err)
 	}
 	// It is ignored after the answer, too.
-	if err := restarted.Invoke(levels.Invoke{Tag: 77, Registration: r, Position: r.Position, Resume: true}); err != nil {
+	if err := restarted.Invoke(machine.Invoke{Tag: 77, Registration: r, Position: r.Position, Resume: true}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := client.Status(testContext(t)); err != nil { // the reply arrives after the signal
@@ -258,7 +259,7 @@ func TestForgedSignalsAreIgnored(t *testing.T) {
 	if err = forger.Object(BusName, RootPath).Call(peerInterface+".Ping", 0).Err; err != nil {
 		t.Fatal(err)
 	}
-	server.agent.update(nil, levels.ReportMasterReady{Node: "n1"})
+	server.agent.update(nil, machine.ReportMasterReady{Node: "n1"})
 	if event := receive(t, "an event of the agent", events); event.Name != "MasterReady" {
 		t.Errorf("the first event is %v", event)
 	}
@@ -280,7 +281,7 @@ func TestInvocationsComeInOrderAndReplaceOlderOnes(t *testing.T) {
 	r := server.agent.now().Registrations[0]
 	var last receivedCall
 	for tag := range levels.Tag(50) {
-		if err := server.Invoke(levels.Invoke{Tag: tag + 1, Registration: r, Position: r.Position}); err != nil {
+		if err := server.Invoke(machine.Invoke{Tag: tag + 1, Registration: r, Position: r.Position}); err != nil {
 			t.Fatal(err)
 		}
 		if tag%10 != 9 {
@@ -315,12 +316,12 @@ func TestClosedTagsAreNotDeliveredAgain(t *testing.T) {
 	}
 	r := server.agent.now().Registrations[0]
 	invoke := func(tag levels.Tag) {
-		if err := server.Invoke(levels.Invoke{Tag: tag, Registration: r, Position: r.Position}); err != nil {
+		if err := server.Invoke(machine.Invoke{Tag: tag, Registration: r, Position: r.Position}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	unchanged := func() {
-		server.agent.update(nil, levels.ReportMasterReady{Node: "n1"})
+		server.agent.update(nil, machine.ReportMasterReady{Node: "n1"})
 		receive(t, "an event", events)
 		if len(calls) != 0 {
 			t.Errorf("tag %d was delivered again", (<-calls).call.Tag)
@@ -334,7 +335,7 @@ func TestClosedTagsAreNotDeliveredAgain(t *testing.T) {
 	if unchanged(); newest.ctx.Err() != nil {
 		t.Error("the newest invocation was closed")
 	}
-	server.NotifyCanceled(levels.NotifyCanceled{Clients: []levels.ClientID{r.Client}, Sequence: r.Position.Sequence})
+	server.NotifyCanceled(machine.NotifyCanceled{Clients: []levels.ClientID{r.Client}, Sequence: r.Position.Sequence})
 	invoke(2)
 	if unchanged(); newest.ctx.Err() == nil {
 		t.Error("the canceled invocation was not closed")
@@ -383,7 +384,7 @@ func TestSlowReaderGetsMissedEvent(t *testing.T) {
 		t.Fatal(err)
 	}
 	for term := range levels.Term(maxEvents + 100) {
-		server.agent.update(nil, levels.ReportMasterReady{Node: "n1", Term: term})
+		server.agent.update(nil, machine.ReportMasterReady{Node: "n1", Term: term})
 	}
 	if _, err = client.Status(testContext(t)); err != nil { // the reply arrives after all signals
 		t.Fatal(err)
@@ -393,7 +394,7 @@ func TestSlowReaderGetsMissedEvent(t *testing.T) {
 			t.Fatalf("got %v", got)
 		}
 	}
-	server.agent.update(nil, levels.ReportMasterReady{Node: "n1", Term: 5000})
+	server.agent.update(nil, machine.ReportMasterReady{Node: "n1", Term: 5000})
 	if got := receive(t, "the missed event", events); got.Name != EventMissed {
 		t.Fatalf("got %v", got)
 	}

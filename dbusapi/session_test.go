@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/integration/privatebus"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestTakenBusNameIsAnError starts a second server on the same bus. The first one must not be
@@ -55,10 +56,10 @@ func TestCallsBeforeFirstPublishReturnTryAgain(t *testing.T) {
 	if err := receive(t, "the end", ended); err != nil {
 		t.Errorf("Run returned %v after the end of its context", err)
 	}
-	if err := server.Invoke(levels.Invoke{}); !errors.Is(err, ErrNotConnected) {
+	if err := server.Invoke(machine.Invoke{}); !errors.Is(err, ErrNotConnected) {
 		t.Errorf("invoke after the end gave %v", err)
 	}
-	server.NotifyCanceled(levels.NotifyCanceled{Clients: []levels.ClientID{":1.1"}})
+	server.NotifyCanceled(machine.NotifyCanceled{Clients: []levels.ClientID{":1.1"}})
 	server.Publish(&Status{}, nil)
 	if _, err := server.Alive(ctx, nil); !errors.Is(err, ErrNotConnected) {
 		t.Errorf("alive after the end gave %v", err)
@@ -179,7 +180,7 @@ func TestBusShutdownReportsNoVanishedClients(t *testing.T) {
 // signals are not taken for replies to calls.
 func TestSignalsToVanishedClientsDisturbNoCall(t *testing.T) {
 	_, server := start(t)
-	dead := levels.Invoke{Registration: levels.Registration{Client: ":1.9999"}}
+	dead := machine.Invoke{Registration: levels.Registration{Client: ":1.9999"}}
 	for round := range 300 {
 		// More signals than calls are sent, so their serial numbers would meet without firstSerial.
 		for range 1 + round%3 {
@@ -211,7 +212,7 @@ func TestCancellationIsSubscribedAgain(t *testing.T) {
 	})
 	bus.Restart(t)
 	who := receive(t, "the subscription", subscribed)
-	server.NotifyCanceled(levels.NotifyCanceled{Clients: []levels.ClientID{who}, Sequence: levels.Promote, LastLevel: 4})
+	server.NotifyCanceled(machine.NotifyCanceled{Clients: []levels.ClientID{who}, Sequence: levels.Promote, LastLevel: 4})
 	if last := receive(t, "the cancellation", canceled); last != 4 {
 		t.Fatalf("last level is %s", last)
 	}
@@ -241,7 +242,7 @@ func TestStopSendsQueuedMessages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server.agent.update(nil, levels.ReportMasterReady{Node: "n1", Term: 9})
+	server.agent.update(nil, machine.ReportMasterReady{Node: "n1", Term: 9})
 	server.stop()
 	if got := receive(t, "the last signal", events); got.Name != "MasterReady" || got.Fields["term"] != uint64(9) {
 		t.Fatalf("got %v", got)

@@ -5,10 +5,11 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // shorthand translates the one string of a method such as Lock into an operation and the node that performs it.
-type shorthand func(argument string) (levels.OperationRequested, levels.NodeID, error)
+type shorthand func(argument string) (machine.OperationRequested, levels.NodeID, error)
 
 // prepareShorthand returns the preparation of a method that stands for a common use of RequestOperation.
 func (s *Server) prepareShorthand(translate shorthand) preparer {
@@ -27,22 +28,22 @@ func (s *Server) prepareShorthand(translate shorthand) preparer {
 }
 
 // shutdownRequest has no default mode, so that an unset variable in a script does not reboot the node.
-func shutdownRequest(text string) (levels.OperationRequested, levels.NodeID, error) {
+func shutdownRequest(text string) (machine.OperationRequested, levels.NodeID, error) {
 	mode, err := levels.ParseMode(text[:min(len(text), MaxNodeName)]) // the error quotes it
 
-	return levels.OperationRequested{Kind: levels.OperationShutdown, Mode: mode}, "", err
+	return machine.OperationRequested{Kind: levels.OperationShutdown, Mode: mode}, "", err
 }
 
-func switchoverRequest(name string) (levels.OperationRequested, levels.NodeID, error) {
+func switchoverRequest(name string) (machine.OperationRequested, levels.NodeID, error) {
 	to, err := parseNode(name)
 
-	return levels.OperationRequested{Kind: levels.OperationSwitchover, To: to}, "", err
+	return machine.OperationRequested{Kind: levels.OperationSwitchover, To: to}, "", err
 }
 
 func nodeRequest(kind levels.OperationKind) shorthand {
-	return func(name string) (levels.OperationRequested, levels.NodeID, error) {
+	return func(name string) (machine.OperationRequested, levels.NodeID, error) {
 		node, err := parseNode(name)
 
-		return levels.OperationRequested{Kind: kind}, node, err
+		return machine.OperationRequested{Kind: kind}, node, err
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestShorthandsEqualRequestOperation checks that polkit and the agent cannot tell a shorthand from its long form.
@@ -14,7 +15,7 @@ func TestShorthandsEqualRequestOperation(t *testing.T) {
 	bus, server := unprivileged(t)
 	polkit := startPolkit(t, bus, func(string, uint32) (bool, bool) { return true, false })
 	conn := bus.Connect(t)
-	request := func(member string, arguments ...any) (string, map[string]string, levels.OperationRequested) {
+	request := func(member string, arguments ...any) (string, map[string]string, machine.OperationRequested) {
 		t.Helper()
 		body, name, text := ask(t, conn, RootPath, ManagerInterface+"."+member, arguments...)
 		requests := server.agent.operations()

@@ -8,6 +8,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // listen returns the signals of the agent that a plain connection receives.
@@ -55,47 +56,47 @@ func TestNoticesBecomeSignals(t *testing.T) {
 	operation := levels.OperationView{ID: 4, Kind: levels.OperationShutdown, Node: "n1", Mode: levels.ModeHalt, By: "uid 0", Error: "e\x07", Result: levels.ResultFailed}
 	seen := map[string]bool{}
 	for _, row := range []struct {
-		notice levels.Action
+		notice machine.Action
 		want   string
 	}{
-		{levels.ReportMasterReady{Node: "n1", Term: 3}, "MasterReady n1 3 map[]"},
-		{levels.ReportStateChanged{Role: levels.RoleVice, OldRole: levels.RoleMaster}, "RoleChanged n1 vice master 3 map[]"},
-		{levels.ReportSequenceStarted{Run: 5, Sequence: levels.Init, Term: 3, Cause: "boot"}, "SequenceStarted 5 init boot map[term:@t 3]"},
-		{levels.ReportLevelReached{Run: 5, Position: position(levels.Init, levels.Last)}, "LevelReached 5 init -1 map[]"},
+		{machine.ReportMasterReady{Node: "n1", Term: 3}, "MasterReady n1 3 map[]"},
+		{machine.ReportStateChanged{Role: levels.RoleVice, OldRole: levels.RoleMaster}, "RoleChanged n1 vice master 3 map[]"},
+		{machine.ReportSequenceStarted{Run: 5, Sequence: levels.Init, Term: 3, Cause: "boot"}, "SequenceStarted 5 init boot map[term:@t 3]"},
+		{machine.ReportLevelReached{Run: 5, Position: position(levels.Init, levels.Last)}, "LevelReached 5 init -1 map[]"},
 		{
-			levels.ReportSequenceFinished{Record: levels.RunRecord{Run: 5, Sequence: levels.Shut, Role: levels.RoleSpare, Term: 3, Cause: "uid 0", Outcome: "failed", Reason: "x"}},
+			machine.ReportSequenceFinished{Record: levels.RunRecord{Run: 5, Sequence: levels.Shut, Role: levels.RoleSpare, Term: 3, Cause: "uid 0", Outcome: "failed", Reason: "x"}},
 			`SequenceFinished 5 shut failed map[cause:"uid 0" reason:"x" role:"spare" term:@t 3]`,
 		},
 		{
-			levels.ReportFailed{Run: 5, Policy: levels.PolicyHold, Participant: levels.Participant{
+			machine.ReportFailed{Run: 5, Policy: levels.PolicyHold, Participant: levels.Participant{
 				Kind: levels.KindMember, Name: "a.service", Position: position(levels.Init, 2), Target: levels.ReadyTarget(), Reason: "exit status 1",
 			}},
 			`ComponentFailed a.service init 2 exit status 1 map[kind:"member" policy:"hold" run:@t 5 target:"ready"]`,
 		},
 		{
-			levels.ReportFailed{Run: 5, Policy: levels.PolicyHold, Participant: levels.Participant{
+			machine.ReportFailed{Run: 5, Policy: levels.PolicyHold, Participant: levels.Participant{
 				Kind: levels.KindCallback, Name: "a", Position: position(levels.Init, 2), Reason: "timed out",
 			}},
 			`ComponentFailed a init 2 timed out map[kind:"callback" policy:"hold" run:@t 5]`,
 		},
 		{
-			levels.ReportFailed{Participant: levels.Participant{
+			machine.ReportFailed{Participant: levels.Participant{
 				Kind: levels.KindCallback, Name: "a", Position: position(levels.Promote, 2), Reason: "no disk",
 			}},
 			`ComponentFailed a promote 2 no disk map[after_start:true kind:"callback"]`,
 		},
 		{
-			levels.ReportOperationStarted{Operation: operation},
+			machine.ReportOperationStarted{Operation: operation},
 			`OperationNew 4 /org/cssc/Agent1/operation/4 n1 map[by:"uid 0" mode:"halt" operation:"shutdown" reason:"" to:""]`,
 		},
 		{
-			levels.ReportOperationFinished{Operation: operation},
+			machine.ReportOperationFinished{Operation: operation},
 			`OperationRemoved 4 /org/cssc/Agent1/operation/4 n1 failed map[by:"uid 0" error:"e?" mode:"halt" operation:"shutdown" reason:"" to:""]`,
 		},
 	} {
 		// Notices without a signal come first and must not appear.
-		server.agent.update(nil, levels.ReportStateChanged{}, levels.ReportHeld{}, levels.ReportWaiting{}, levels.ReportDropped{}, levels.ReportTargetLost{}, levels.ReportQualified{},
-			levels.StartUnits{}, levels.PersistQualified{}, row.notice)
+		server.agent.update(nil, machine.ReportStateChanged{}, machine.ReportHeld{}, machine.ReportWaiting{}, machine.ReportDropped{}, machine.ReportTargetLost{}, machine.ReportQualified{},
+			machine.StartUnits{}, machine.PersistQualified{}, row.notice)
 		signal := next(t, signals)
 		name := strings.TrimPrefix(signal.Name, ManagerInterface+".")
 		got := name
@@ -126,7 +127,7 @@ func TestPropertiesChangeBeforeSignals(t *testing.T) {
 	bus, server := start(t)
 	signals := listen(t, bus)
 	running := levels.OperationView{ID: 1, Kind: levels.OperationShutdown, Result: levels.ResultRunning}
-	server.agent.update(func(s *Status) { s.Operations = append(s.Operations, running) }, levels.ReportOperationStarted{Operation: running})
+	server.agent.update(func(s *Status) { s.Operations = append(s.Operations, running) }, machine.ReportOperationStarted{Operation: running})
 	if signal := next(t, signals); signal.Name != ManagerInterface+".OperationNew" {
 		t.Fatalf("first came %v", signal)
 	}
@@ -137,7 +138,7 @@ func TestPropertiesChangeBeforeSignals(t *testing.T) {
 		s.Run = &levels.RunView{Run: 8, Sequence: levels.Shut, Level: levels.Last, Phase: levels.PhaseHeld, Reason: "db"}
 		s.Operations = []levels.OperationView{ended}
 		s.Nodes[0].Role = levels.RoleSpare
-	}, levels.ReportOperationFinished{Operation: ended})
+	}, machine.ReportOperationFinished{Operation: ended})
 	for _, want := range []string{
 		RootPath + " " + ManagerInterface + ` map[Level:-1 Phase:"held" Reason:"db" Role:"spare" Run:@t 8 Sequence:"shut" State:"leaving"] []`,
 		RootPath + "/node/n1 " + NodeInterface + ` map[Role:"spare"] []`,
@@ -152,7 +153,7 @@ func TestPropertiesChangeBeforeSignals(t *testing.T) {
 		t.Errorf("last came %v", signal)
 	}
 	// Without a change there is no PropertiesChanged.
-	server.agent.update(nil, levels.ReportMasterReady{Node: "n1"})
+	server.agent.update(nil, machine.ReportMasterReady{Node: "n1"})
 	if signal := next(t, signals); signal.Name != ManagerInterface+".MasterReady" {
 		t.Errorf("signal %v without a change", signal)
 	}
@@ -235,7 +236,7 @@ func TestQualifiedSignalsComeInPairs(t *testing.T) {
 	set(0, levels.StateShuttingDown, levels.RoleOffline, true)
 	set(0, levels.StateDown, levels.RoleUnknown, true)
 	set(0, levels.StateInitializing, levels.RoleSpare, true)
-	server.agent.update(nil, levels.ReportMasterReady{Node: "end"})
+	server.agent.update(nil, machine.ReportMasterReady{Node: "end"})
 	var got []string
 	for signal := next(t, signals); signal.Name != ManagerInterface+".MasterReady"; signal = next(t, signals) {
 		if strings.HasSuffix(signal.Name, "ualified") {
@@ -260,14 +261,14 @@ func TestUnicastSignalsReachOneConnection(t *testing.T) {
 	register(t, client, calls)
 	server.agent.invoke("naming")
 	got := receive(t, "the invocation", calls)
-	server.NotifyCanceled(levels.NotifyCanceled{Clients: []levels.ClientID{server.agent.now().Registrations[0].Client}, Sequence: levels.Init, LastLevel: 3})
+	server.NotifyCanceled(machine.NotifyCanceled{Clients: []levels.ClientID{server.agent.now().Registrations[0].Client}, Sequence: levels.Init, LastLevel: 3})
 	if text := receive(t, "the cancellation", canceled); text != "init 3" {
 		t.Errorf("cancelled %s", text)
 	}
 	if got.ctx.Err() == nil {
 		t.Error("the context of the invocation has not ended")
 	}
-	server.agent.update(nil, levels.ReportMasterReady{Node: "n1"})
+	server.agent.update(nil, machine.ReportMasterReady{Node: "n1"})
 	if signal := next(t, signals); signal.Name != ManagerInterface+".MasterReady" {
 		t.Errorf("another connection received %v", signal)
 	}

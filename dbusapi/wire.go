@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/linux/busconn"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // encodedMessage is a whole message without its serial number. Server and client encode and decode the messages of a
@@ -89,7 +90,7 @@ func (w *messageWriter) entry(key, letter string) *messageWriter {
 }
 
 // encodeCallback returns the signal Callback. org.cssc.Agent1(5) describes its arguments.
-func encodeCallback(invoke *levels.Invoke) (encodedMessage, error) {
+func encodeCallback(invoke *machine.Invoke) (encodedMessage, error) {
 	r, info := &invoke.Registration, &invoke.Info
 	w := newMessage(dbus.TypeSignal, 640)
 	w.field(dbus.FieldPath, "o").text(RootPath)

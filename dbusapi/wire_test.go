@@ -12,11 +12,12 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/linux/busconn"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // someInvoke returns an invocation in which every value differs.
-func someInvoke() levels.Invoke {
-	return levels.Invoke{
+func someInvoke() machine.Invoke {
+	return machine.Invoke{
 		Tag: 1 << 40, Position: levels.Position{Sequence: levels.Promote, Level: levels.Last}, Noboot: true, Resume: true,
 		Registration: levels.Registration{ID: 12, Component: "naming", Client: ":1.7", Cookie: 99},
 		Info: levels.Info{

@@ -107,7 +107,7 @@ func TestAdviceNamesListedCommands(t *testing.T) {
 func TestAdviceProblemsAreWellFormed(t *testing.T) {
 	t.Parallel()
 	form := regexp.MustCompile(`^\[([a-z-]+)\] ([^{}]|\{([^{}%]|%\[\d\])+\})+$`)
-	kinds := read(t, "levels/api_problemkind.go")
+	kinds := read(t, "levels/problemkind.go")
 	for name, row := range adviceTable() {
 		match := form.FindStringSubmatch(row)
 		switch {

@@ -21,6 +21,9 @@ const features = "agent/internal/features/"
 // families is the folder of the families of cssc's commands, which know only what lies below them.
 const families = "cmd/cssc/commands/"
 
+// machine is the package of the state machine of a node, with its events, actions and configuration.
+const machine = "levels/machine"
+
 // everywhere returns the small packages that any package may import.
 func everywhere() []string {
 	return []string{"internal/base/advice", "internal/base/shell", "internal/base/names", "internal/base/plaintext", "internal/base/lists", "internal/base/async", "internal/base/textfile"}
@@ -80,15 +83,15 @@ func wings() map[string]rule {
 	return map[string]rule{
 		"base":    {imports: []string{"toml", "x/text", "x/term"}},
 		"wire":    {imports: []string{base, "levels", "agent/config", "agent/store", "serfcmm/keyring"}},
-		"decide":  {std: pure, imports: []string{"levels", "serfcmm/election", "internal/wire/addressunit", "internal/wire/checkwire", "internal/wire/serviceunit"}},
-		"explain": {std: pure, imports: []string{"levels", "internal/decide/...", "internal/wire/serviceunit"}},
+		"decide":  {std: pure, imports: []string{"levels", machine, "serfcmm/election", "internal/wire/addressunit", "internal/wire/checkwire", "internal/wire/serviceunit"}},
+		"explain": {std: pure, imports: []string{"levels", machine, "internal/decide/...", "internal/wire/serviceunit"}},
 		"linux": {imports: []string{
 			base, wire, "levels", "units", "agent/config", "agent/resource", "internal/upgrade", "godbus", "github.com/mdlayher/ndp", "golang.org/x/net/ipv6", "x/sys",
 		}},
 		"move":    {imports: []string{base, "internal/decide/migration", "go-systemd"}},
 		"upgrade": {imports: []string{base, wire, "levels", "agent/config", "procfs"}},
 		"port": {imports: []string{
-			wire, "levels", "serfcmm/election", "agent/config", "agent/store", "internal/linux/needs",
+			wire, "levels", machine, "serfcmm/election", "agent/config", "agent/store", "internal/linux/needs",
 		}},
 		"witness":    {imports: []string{base, "serfcmm/election", "serfcmm/wire", "serfcmm/keyring", "internal/linux/ifaddr"}},
 		"replicated": {imports: []string{base, "levels", "dbusapi", "units", "cobra"}},
@@ -101,17 +104,18 @@ func rules() map[string]rule {
 	pure := pureLibrary()
 	ofCommands := []string{"levels", "dbusapi", "cmd/cssc/cli", "internal/explain/diagnose", "cobra"}
 	ofAgent := []string{
-		"levels", "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
+		"levels", machine, "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
 		"internal/decide/...", "internal/explain/...", "internal/wire/...", "internal/port", "internal/witness",
 		"internal/base/atomicfile", "internal/linux/fence", "internal/linux/needs", "internal/linux/watchdog",
 		"internal/upgrade", "internal/upgrade/outdated", "x/sys",
 	}
 
 	return map[string]rule{
-		"levels":  {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"internal/decide/clientnet"}},
-		"units":   {imports: []string{"levels", "internal/explain/alert", "internal/wire/addressunit", "internal/base/atomicfile", "internal/linux/busconn", "internal/decide/migration", "internal/decide/listening", "internal/linux/packagelock", "internal/linux/process", "internal/linux/sockets", "internal/wire/serviceunit", "godbus", "go-systemd", "x/sys"}},
+		"levels":  {std: pure, imports: []string{"internal/decide/clientnet"}},
+		machine:   {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"levels", "internal/decide/clientnet"}},
+		"units":   {imports: []string{"levels", machine, "internal/explain/alert", "internal/wire/addressunit", "internal/base/atomicfile", "internal/linux/busconn", "internal/decide/migration", "internal/decide/listening", "internal/linux/packagelock", "internal/linux/process", "internal/linux/sockets", "internal/wire/serviceunit", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "internal/linux/ifaddr", "serf", "memberlist", "x/sys"}},
-		"dbusapi": {imports: []string{"levels", "contrib/dist/dbus-1/interfaces", "internal/linux/busconn", "godbus"}},
+		"dbusapi": {imports: []string{"levels", machine, "contrib/dist/dbus-1/interfaces", "internal/linux/busconn", "godbus"}},
 
 		"agent":              {imports: ofAgent},
 		"agent/internal/...": {imports: ofAgent},
@@ -127,10 +131,10 @@ func rules() map[string]rule {
 			imports: []string{"serfcmm/election"},
 		},
 
-		"levels/clusterops": {std: pure, imports: []string{"levels", "internal/decide/takeover"}},
+		"levels/clusterops": {std: pure, imports: []string{"levels", machine, "internal/decide/takeover"}},
 		"levels/timeline":   {std: slices.Concat(pure, []string{"html"}), imports: []string{"levels"}},
 
-		"agent/config":     {imports: []string{"levels", "internal/explain/alert", "serfcmm/election", "internal/wire/addressunit", "internal/linux/ifaddr", "internal/linux/routing", "internal/wire/serviceunit", "internal/upgrade", "internal/base/tomltext", "toml"}},
+		"agent/config":     {imports: []string{"levels", machine, "internal/explain/alert", "serfcmm/election", "internal/wire/addressunit", "internal/linux/ifaddr", "internal/linux/routing", "internal/wire/serviceunit", "internal/upgrade", "internal/base/tomltext", "toml"}},
 		"internal/upgrade": {std: slices.Concat(pure, []string{"encoding/json"}), imports: []string{"serfcmm/election"}},
 		"agent/lease":      {imports: []string{"x/sys"}},
 
@@ -141,25 +145,25 @@ func rules() map[string]rule {
 
 		"agent/clusterview": {std: pure, imports: []string{"levels", "agent/config", "serfcmm/election", "agent/internal/liveness", "internal/decide/mastership", "internal/decide/standby", "internal/decide/takeover"}},
 
-		"agent/store": {imports: []string{"levels", "levels/clusterops", "agent/config", "serfcmm/election", "internal/upgrade", "internal/base/atomicfile", "internal/linux/fileid", "internal/linux/freespace", "x/sys"}},
+		"agent/store": {imports: []string{"levels", machine, "levels/clusterops", "agent/config", "serfcmm/election", "internal/upgrade", "internal/base/atomicfile", "internal/linux/fileid", "internal/linux/freespace", "x/sys"}},
 
 		"agent/releasetest": {imports: []string{}},
 
-		"agent/endpoints": {imports: []string{"levels", "internal/explain/diagnose", "go-metrics", "prometheus"}},
+		"agent/endpoints": {imports: []string{"levels", machine, "internal/explain/diagnose", "go-metrics", "prometheus"}},
 
 		families + "...": {imports: slices.Concat(ofCommands, []string{
 			"cmd/cssc/...", "units", "agent/...", "internal/...", "levels/timeline", "serfcmm/election", "serfcmm/keyring", "go-systemd", "x/sys", "x/term",
 		})},
-		families + "doctor/checks": {std: pure, imports: []string{"levels", "agent/config", "internal/explain/diagnose", "internal/linux/freespace", "internal/decide/takeover"}},
+		families + "doctor/checks": {std: pure, imports: []string{"levels", machine, "agent/config", "internal/explain/diagnose", "internal/linux/freespace", "internal/decide/takeover"}},
 
 		"cmd/cssc/cli": {imports: slices.Concat(ofCommands, []string{
-			"cmd/cssc/screen", "units", "agent/config", "agent/lease", "internal/base/release", "internal/wire/serviceunit", "x/sys", "x/term",
+			"cmd/cssc/screen", machine, "units", "agent/config", "agent/lease", "internal/base/release", "internal/wire/serviceunit", "x/sys", "x/term",
 			"cmd/cssc/internal/wording",
 		})},
 
 		"cmd/cssc/internal/wording": {imports: []string{}},
 
-		"cmd/cssc/clitest": {imports: slices.Concat(ofCommands, []string{"internal/wire/serviceunit"})},
+		"cmd/cssc/clitest": {imports: slices.Concat(ofCommands, []string{machine, "internal/wire/serviceunit"})},
 		"cmd/cssc/render":  {imports: slices.Concat(ofCommands, []string{"internal/explain/eventlog", "internal/decide/grouping", "internal/decide/takeover", "x/ansi"})},
 		"cmd/cssc/follow":  {imports: slices.Concat(ofCommands, []string{"cmd/cssc/render"})},
 		"cmd/cssc/configure": {imports: slices.Concat(ofCommands, []string{
@@ -347,7 +351,7 @@ func TestRestrictedCalls(t *testing.T) {
 		ast.Inspect(s.file, func(node ast.Node) bool {
 			switch node := node.(type) {
 			case *ast.GoStmt:
-				if slices.Contains([]string{"levels", "levels/clusterops", "agent", "agent/config", "agent/store", "dbusapi"}, s.folder) ||
+				if slices.Contains([]string{"agent", "agent/config", "agent/store", "dbusapi"}, s.folder) || isMachine(s.folder) ||
 					strings.HasPrefix(s.folder, "agent/internal/") {
 					t.Errorf("%s: a bare go statement; use WaitGroup.Go, so that its end is awaited", s.line(node))
 				}

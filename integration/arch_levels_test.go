@@ -13,7 +13,7 @@ func TestFilesOfTheMachinesNameTheirPart(t *testing.T) {
 	t.Parallel()
 	for _, s := range sources(t) {
 		part, _, _ := strings.Cut(strings.TrimSuffix(s.name, ".go"), "_")
-		isOfMachine := (s.folder == "levels" || s.folder == "serfcmm/election") && !s.isTest() && part != "doc"
+		isOfMachine := (s.folder == "levels/machine" || s.folder == "serfcmm/election") && !s.isTest() && part != "doc"
 		if isOfMachine && !strings.Contains(read(t, s.folder+"/doc.go"), "\n//\t"+part+"  ") {
 			t.Errorf("%v begins with none of the parts in doc.go", s)
 		}
@@ -23,11 +23,11 @@ func TestFilesOfTheMachinesNameTheirPart(t *testing.T) {
 // TestSequencesAskTheRecoveryInOnePlace allows them no method of the recovery but through the list in run_recovery.go.
 func TestSequencesAskTheRecoveryInOnePlace(t *testing.T) {
 	t.Parallel()
-	ofSequences, ofRecovery := regexp.MustCompile(`^levels/(run|operation|callback|notify)`), map[string]bool{}
+	ofSequences, ofRecovery := regexp.MustCompile(`^levels/machine/(run|operation|callback|notify)`), map[string]bool{}
 	for _, s := range sources(t) {
 		for _, declaration := range s.file.Decls {
 			function, ok := declaration.(*ast.FuncDecl)
-			if ok && strings.HasPrefix(s.String(), "levels/recovery") && function.Recv != nil && !s.isTest() {
+			if ok && strings.HasPrefix(s.String(), "levels/machine/recovery") && function.Recv != nil && !s.isTest() {
 				ofRecovery["m."+function.Name.Name] = types.ExprString(function.Recv.List[0].Type) == "*Machine"
 			}
 		}

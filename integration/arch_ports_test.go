@@ -50,7 +50,7 @@ func TestNoMethodIsOptional(t *testing.T) {
 	t.Parallel()
 	all := sources(t)
 	interfaces := interfaceNames(all)
-	delete(interfaces, "levels.Event") // data that the store decodes
+	delete(interfaces, "machine.Event") // data that the store decodes
 	for _, s := range all {
 		if s.isTest() || !matches("agent/...", s.folder) && s.folder != "dbusapi" && s.folder != "cmd/cssc-agent" {
 			continue

@@ -18,11 +18,11 @@ import (
 
 var updateKinds = flag.Bool("update-kinds", false, "write the kinds of problems to org.cssc.Agent1(5)")
 
-// TestManualListsEveryProblemKind compares the list in the manual with levels/api_problemkind.go, so that a renamed kind shows.
+// TestManualListsEveryProblemKind compares the list in the manual with levels/problemkind.go, so that a renamed kind shows.
 func TestManualListsEveryProblemKind(t *testing.T) {
 	const page = "contrib/man/org.cssc.Agent1.5.scd"
 	var lines []string
-	kinds := regexp.MustCompile(`(?m)ProblemKind = "(.*?)" *(?:// )?(.*)$`).FindAllStringSubmatch(read(t, "levels/api_problemkind.go"), -1)
+	kinds := regexp.MustCompile(`(?m)ProblemKind = "(.*?)" *(?:// )?(.*)$`).FindAllStringSubmatch(read(t, "levels/problemkind.go"), -1)
 	for _, kind := range kinds {
 		if kind[2] == "" || slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, kind[1]+" ") }) {
 			t.Errorf("the kind %q has no comment, or is declared twice", kind[1])

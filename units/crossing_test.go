@@ -6,6 +6,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func TestDependenciesAcrossGroups(t *testing.T) {
@@ -108,7 +109,7 @@ func TestUnitsOfANamedGroup(t *testing.T) {
 			t.Errorf("%s:\n%s", name, text)
 		}
 	}
-	files := Generate(LevelRangesOf(levels.DefaultConfig("")), installed).Files
+	files := Generate(LevelRangesOf(machine.DefaultConfig("")), installed).Files
 	if files["cssc-master-2@db.target"] == "" || !strings.Contains(files["cssc-agent-order.target"], "cssc-master-3@db.target") {
 		t.Error("an empty level has no file, or one with members is not loaded")
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/linux/packagelock"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func level(n levels.Level) levels.Target {
@@ -50,7 +51,7 @@ func background(t *testing.T, do func(ctx context.Context, report func(levels.Me
 	return w
 }
 
-func startInBackground(t *testing.T, d *Driver, action levels.StartUnits) *backgroundTask {
+func startInBackground(t *testing.T, d *Driver, action machine.StartUnits) *backgroundTask {
 	t.Helper()
 
 	return background(t, func(ctx context.Context, report func(levels.Member)) ([]levels.Member, error) {
@@ -122,7 +123,7 @@ func TestStartReportsEveryJobResult(t *testing.T) {
 		members[result+".service"] = &fakeUnit{result: result}
 	}
 	f.target("cssc-init-3.target", members)
-	w := startInBackground(t, newDriver(t, f), levels.StartUnits{Target: level(3)})
+	w := startInBackground(t, newDriver(t, f), machine.StartUnits{Target: level(3)})
 	wantMembers(t, w.wait(t), want)
 	close(w.reported)
 	if reported := outcomes(slices.Collect(channel(w.reported))); !maps.Equal(reported, want) {
@@ -167,7 +168,7 @@ func TestMembersAreReportedEarly(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
 	f.target("cssc-init-0.target", map[string]*fakeUnit{"quick.service": {}, "slow.service": {hold: true}})
-	w := startInBackground(t, newDriver(t, f), levels.StartUnits{Target: level(0)})
+	w := startInBackground(t, newDriver(t, f), machine.StartUnits{Target: level(0)})
 	if got := <-w.reported; got.Unit != "quick.service" {
 		t.Errorf("first report: %v, want quick.service", got)
 	}
@@ -192,23 +193,23 @@ func TestStartExplainsRefusals(t *testing.T) {
 	}
 	f.set(func() { f.answer = refuse })
 	d := newDriver(t, f)
-	got, err := d.Start(limited(t), levels.StartUnits{Target: level(0)}, nil)
+	got, err := d.Start(limited(t), machine.StartUnits{Target: level(0)}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	wantMembers(t, outcomes(got), map[string]string{
 		"ok.service": "failed not started: Refused.", "none.service": "skipped it has no unit file; install it, or run: cssc detach none.service",
 	})
-	_, err = d.Start(limited(t), levels.StartUnits{Target: level(1)}, nil)
+	_, err = d.Start(limited(t), machine.StartUnits{Target: level(1)}, nil)
 	if refusal, ok := errors.AsType[*UnitError](err); !ok || refusal.Name != systemdName+".OnlyByDependency" || !strings.HasPrefix(err.Error(), "start cssc-init-1.target: unit cssc-init-1.target: Refused") {
 		t.Errorf("refusal that no member explains: got %v", err)
 	}
-	got, err = d.Start(limited(t), levels.StartUnits{Target: level(1), Units: []string{"fine.service"}}, nil)
+	got, err = d.Start(limited(t), machine.StartUnits{Target: level(1), Units: []string{"fine.service"}}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	wantMembers(t, outcomes(got), map[string]string{"fine.service": "failed not started: Refused."})
-	_, err = d.Start(limited(t), levels.StartUnits{Target: level(77)}, nil)
+	_, err = d.Start(limited(t), machine.StartUnits{Target: level(77)}, nil)
 	if err == nil || !strings.Contains(err.Error(), "not loaded (not-found)") {
 		t.Errorf("target that does not exist: got %v", err)
 	}
@@ -227,7 +228,7 @@ func TestStartReplacesJobsButNotAShutdown(t *testing.T) {
 		}
 	})
 	d := newDriver(t, f)
-	got, err := d.Start(limited(t), levels.StartUnits{Target: level(0)}, nil)
+	got, err := d.Start(limited(t), machine.StartUnits{Target: level(0)}, nil)
 	if err != nil || f.count("EnqueueUnitJob cssc-init-0.target start replace") != 1 {
 		t.Fatalf("with a conflicting job: %v, %v; %q", got, err, f.log())
 	}
@@ -237,11 +238,11 @@ func TestStartReplacesJobsButNotAShutdown(t *testing.T) {
 		f.calls = nil
 		f.jobs[1] = &fakeJob{1, "shutdown.target", "start"}
 	})
-	_, err = d.Start(limited(t), levels.StartUnits{Target: level(0)}, nil)
+	_, err = d.Start(limited(t), machine.StartUnits{Target: level(0)}, nil)
 	if refusal, ok := errors.AsType[*UnitError](err); !ok || refusal.Name != errDestructive || !strings.Contains(err.Error(), "shutting down") {
 		t.Errorf("while the system shuts down: %v", err)
 	}
-	got, err = d.Start(limited(t), levels.StartUnits{Target: level(0), Units: []string{"b.service"}}, nil)
+	got, err = d.Start(limited(t), machine.StartUnits{Target: level(0), Units: []string{"b.service"}}, nil)
 	if err != nil {
 		t.Error(err)
 	}
@@ -259,7 +260,7 @@ func TestTimeLimit(t *testing.T) {
 	f.target("cssc-init-0.target", map[string]*fakeUnit{"quick.service": {}, "slow.service": {hold: true}})
 	d := newDriver(t, f)
 	ctx, cancel := context.WithCancel(limited(t))
-	members, err := d.Start(ctx, levels.StartUnits{Target: level(0)}, func(levels.Member) { cancel() })
+	members, err := d.Start(ctx, machine.StartUnits{Target: level(0)}, func(levels.Member) { cancel() })
 	if !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "slow.service") || len(members) != 1 {
 		t.Errorf("start: got %v, %v, want quick.service and an error that names slow.service", members, err)
 	}
@@ -271,7 +272,7 @@ func TestTimeLimit(t *testing.T) {
 	<-s.done()
 	ctx, cancel = context.WithCancel(limited(t))
 	cancel()
-	_, err = d.Stop(ctx, levels.StopUnits{Target: level(0)})
+	_, err = d.Stop(ctx, machine.StopUnits{Target: level(0)})
 	if !errors.Is(err, ErrNoBus) {
 		t.Errorf("stop without a bus: got %v, want ErrNoBus", err)
 	}
@@ -287,7 +288,7 @@ func TestStopOfInactiveUnitQueuesNoJob(t *testing.T) {
 	f.target("cssc-vice-1.target", map[string]*fakeUnit{"both.service": {state: up}})
 	f.set(func() { f.units["cssc-master-1.target"].state.activeState = "active" })
 	d := newDriver(t, f)
-	action := levels.StopUnits{Target: levels.RoleTarget(levels.RoleMaster, 1), Keep: []levels.Target{levels.RoleTarget(levels.RoleVice, 1)}}
+	action := machine.StopUnits{Target: levels.RoleTarget(levels.RoleMaster, 1), Keep: []levels.Target{levels.RoleTarget(levels.RoleVice, 1)}}
 	w := background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) { return d.Stop(ctx, action) })
 	f.called(t, "EnqueueUnitJob b.service stop", 1)
 	if f.count("EnqueueUnitJob cssc-master-1.target") != 0 {
@@ -303,7 +304,7 @@ func TestStopOfInactiveUnitQueuesNoJob(t *testing.T) {
 	}
 	d.jobs.waitTargetStop(limited(t), "cssc-master-1.target")
 	f.set(func() { f.calls = nil })
-	if got, err := d.Stop(limited(t), levels.StopUnits{Target: action.Target, Keep: action.Keep}); err != nil || f.count("EnqueueUnitJob") != 0 {
+	if got, err := d.Stop(limited(t), machine.StopUnits{Target: action.Target, Keep: action.Keep}); err != nil || f.count("EnqueueUnitJob") != 0 {
 		t.Errorf("stop of inactive units: got %v, %v, requests %q, want none", got, err, f.log())
 	}
 }
@@ -332,7 +333,7 @@ func TestStopIncludesWhatMembersHaveStarted(t *testing.T) {
 	if _, err := d.Members(limited(t)); err != nil {
 		t.Fatal(err)
 	}
-	action := levels.StopUnits{Target: levels.RoleTarget(levels.RoleMaster, 1), Units: []string{"job.timer"}}
+	action := machine.StopUnits{Target: levels.RoleTarget(levels.RoleMaster, 1), Units: []string{"job.timer"}}
 	got, err := d.Stop(limited(t), action)
 	if err != nil {
 		t.Fatal(err)
@@ -354,7 +355,7 @@ func TestKillRepeatsUntilAllProcessesEnd(t *testing.T) {
 	f := newFake(t)
 	f.target("cssc-master-1.target", map[string]*fakeUnit{"hang.service": {stopHold: true, state: state{activeState: "active"}}})
 	d := newDriver(t, f)
-	action := levels.StopUnits{Target: levels.RoleTarget(levels.RoleMaster, 1), Kill: true}
+	action := machine.StopUnits{Target: levels.RoleTarget(levels.RoleMaster, 1), Kill: true}
 	w := background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) { return d.Stop(ctx, action) })
 	f.called(t, "KillUnit hang.service main 9", 3)
 	f.called(t, "KillUnit hang.service all 9", 2)
@@ -385,8 +386,8 @@ func TestProcessesOfAnInactiveUnitCount(t *testing.T) {
 		"stubborn.service": {state: state{activeState: "active"}, stopState: "failed"}, "data.mount": {state: state{activeState: "active"}},
 	})
 	d := newDriver(t, f)
-	action := levels.StopUnits{Target: levels.RoleTarget(levels.RoleMaster, 1)}
-	stop := func(action levels.StopUnits) map[string]string {
+	action := machine.StopUnits{Target: levels.RoleTarget(levels.RoleMaster, 1)}
+	stop := func(action machine.StopUnits) map[string]string {
 		return background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) { return d.Stop(ctx, action) }).wait(t)
 	}
 	wantMembers(t, stop(action), map[string]string{"stubborn.service": "failed 1 processes survive the stop", "data.mount": "done"})
@@ -483,7 +484,7 @@ func TestStartRespectsTheCallLimitOfTheBus(t *testing.T) {
 	for number := range tasks {
 		tasks[number] = make(chan map[string]string, 1)
 		go func() {
-			members, err := d.Start(limited(t), levels.StartUnits{Target: level(levels.Level(number))}, nil)
+			members, err := d.Start(limited(t), machine.StartUnits{Target: level(levels.Level(number))}, nil)
 			if err != nil {
 				t.Errorf("start: %v", err)
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // play changes a.service and sends systemd's signals. Each step is an active state and the unit's job. After "=", it repeats the state.
@@ -101,7 +102,7 @@ func TestOnlyAStopJobMakesAStop(t *testing.T) {
 		d := newDriver(t, f)
 		endOf(t, d)
 		task := background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) {
-			return d.Stop(ctx, levels.StopUnits{Units: []string{"b.service"}})
+			return d.Stop(ctx, machine.StopUnits{Units: []string{"b.service"}})
 		})
 		f.called(t, "EnqueueUnitJob b.service stop", 1)
 		f.play(t, c.steps)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func TestClassifyEnd(t *testing.T) {
@@ -138,7 +139,7 @@ func TestDriverWatchesUnits(t *testing.T) {
 
 	f.set(func() { f.units["b.service"].stopHold = true })
 	stop := background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) {
-		return d.Stop(ctx, levels.StopUnits{Units: []string{"b.service"}})
+		return d.Stop(ctx, machine.StopUnits{Units: []string{"b.service"}})
 	})
 	f.called(t, "EnqueueUnitJob b.service stop", 1)
 	f.change("b.service", "inactive")
@@ -185,7 +186,7 @@ func TestOnlyAJobMakesAStopRequested(t *testing.T) {
 	})
 	d := newDriver(t, f)
 	stop := background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) {
-		return d.Stop(ctx, levels.StopUnits{Units: []string{"stopped.service"}})
+		return d.Stop(ctx, machine.StopUnits{Units: []string{"stopped.service"}})
 	})
 	f.called(t, "EnqueueUnitJob stopped.service stop", 1)
 	f.change("stopped.service", "deactivating")
@@ -207,7 +208,7 @@ func TestStartJobCountsAsARestart(t *testing.T) {
 	start := background(t, func(ctx context.Context, report func(levels.Member)) ([]levels.Member, error) {
 		target := levels.SequenceTarget(levels.Position{Sequence: levels.Init})
 
-		return d.Start(ctx, levels.StartUnits{Target: target, Units: []string{"db.service"}}, report)
+		return d.Start(ctx, machine.StartUnits{Target: target, Units: []string{"db.service"}}, report)
 	})
 	f.called(t, "EnqueueUnitJob db.service start", 1)
 	f.change("db.service", "activating")

@@ -12,9 +12,10 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
-func defaultLevelRanges() LevelRanges { return LevelRangesOf(levels.DefaultConfig("n1")) }
+func defaultLevelRanges() LevelRanges { return LevelRangesOf(machine.DefaultConfig("n1")) }
 
 // writeTree writes files below a new root directory. The text "-> x" creates a symbolic link to x.
 func writeTree(tb testing.TB, files map[string]string) string {
@@ -54,7 +55,7 @@ func namesIn(text, key string) []string {
 
 func TestGenerateRendersEveryTarget(t *testing.T) {
 	t.Parallel()
-	config := levels.DefaultConfig("n1")
+	config := machine.DefaultConfig("n1")
 	config.Sequences[levels.Init].LevelRange.Top = 2
 	config.Sequences[levels.Promote].LevelRange.Top = 3
 	config.Sequences[levels.Shut].LevelRange.Top = 0

@@ -6,13 +6,14 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // LevelRanges holds the level range of each sequence, indexed by sequence.
 type LevelRanges [7]levels.LevelRange
 
 // LevelRangesOf returns the level ranges of a configuration.
-func LevelRangesOf(config levels.Config) LevelRanges {
+func LevelRangesOf(config machine.Config) LevelRanges {
 	var ranges LevelRanges
 	for _, sequence := range levels.Sequences() {
 		ranges[sequence] = config.Sequences[sequence].LevelRange

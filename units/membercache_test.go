@@ -10,6 +10,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestMembersCacheEndsWithAChange checks that targets are read again only after a signal, a new
@@ -70,7 +71,7 @@ func TestMembersAreKnownWithoutALoadTime(t *testing.T) {
 	}
 	f.target("cssc-init-0.target", map[string]*fakeUnit{"b.service": {}})
 	w := background(t, func(ctx context.Context, report func(levels.Member)) ([]levels.Member, error) {
-		return d.Start(ctx, levels.StartUnits{Target: level(0)}, report)
+		return d.Start(ctx, machine.StartUnits{Target: level(0)}, report)
 	})
 	wantMembers(t, w.wait(t), map[string]string{"b.service": "done"})
 }
@@ -101,24 +102,24 @@ func TestStartNeedsFewCalls(t *testing.T) {
 	<-d.Changed()
 	f.set(func() { f.calls = nil })
 	w := background(t, func(ctx context.Context, report func(levels.Member)) ([]levels.Member, error) {
-		return d.Start(ctx, levels.StartUnits{Target: level(0)}, report)
+		return d.Start(ctx, machine.StartUnits{Target: level(0)}, report)
 	})
 	f.called(t, "EnqueueUnitJob", 1)
 	f.finish("a.service")
 	f.finish("b.service")
 	wantMembers(t, w.wait(t), map[string]string{"a.service": "done", "b.service": "done"})
 	want("start", "GetAll EnqueueUnitJob ListUnitsByNames")
-	if _, err := d.Stop(limited(t), levels.StopUnits{Target: level(0)}); err != nil {
+	if _, err := d.Stop(limited(t), machine.StopUnits{Target: level(0)}); err != nil {
 		t.Fatal(err)
 	}
 	f.called(t, "EnqueueUnitJob cssc-init-0.target stop", 1)
 	want("stop", "GetAll ListUnitsByNames EnqueueUnitJob ListUnitsByNames EnqueueUnitJob")
 	plain := levels.PlainTarget("spare")
-	if _, err := d.Start(limited(t), levels.StartUnits{Target: plain}, nil); err != nil {
+	if _, err := d.Start(limited(t), machine.StartUnits{Target: plain}, nil); err != nil {
 		t.Fatal(err)
 	}
 	want("start of an empty target", "GetAll EnqueueUnitJob")
-	if _, err := d.Stop(limited(t), levels.StopUnits{Target: plain}); err != nil {
+	if _, err := d.Stop(limited(t), machine.StopUnits{Target: plain}); err != nil {
 		t.Fatal(err)
 	}
 	f.called(t, "EnqueueUnitJob cssc-spare.target stop", 1)
@@ -129,14 +130,14 @@ func TestStartNeedsFewCalls(t *testing.T) {
 	}
 	f.set(func() { f.calls = nil })
 	w = background(t, func(ctx context.Context, report func(levels.Member)) ([]levels.Member, error) {
-		return d.Start(ctx, levels.StartUnits{Target: level(0)}, report)
+		return d.Start(ctx, machine.StartUnits{Target: level(0)}, report)
 	})
 	f.called(t, "EnqueueUnitJob", 1)
 	f.finish("a.service")
 	f.finish("b.service")
 	wantMembers(t, w.wait(t), map[string]string{"a.service": "done", "b.service": "done"})
 	want("start with known members", "EnqueueUnitJob ListUnitsByNames")
-	if _, err := d.Stop(limited(t), levels.StopUnits{Target: level(0)}); err != nil {
+	if _, err := d.Stop(limited(t), machine.StopUnits{Target: level(0)}); err != nil {
 		t.Fatal(err)
 	}
 	f.called(t, "EnqueueUnitJob cssc-init-0.target stop", 1)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // progressInterval is the interval at which a task reports what it waits for. It is shorter than the shortest useful time limit of a level.
@@ -15,7 +16,7 @@ const progressInterval = 500 * time.Millisecond
 
 // WatchProgress makes the Start or Stop of the task call report on its goroutine, as long as it waits for units and systemd answers.
 // It must be called before the task, and end after it.
-func (d *Driver) WatchProgress(id levels.TaskID, report func(levels.TaskProgressed)) (end func()) {
+func (d *Driver) WatchProgress(id levels.TaskID, report func(machine.TaskProgressed)) (end func()) {
 	watch := &progressWatch{id: id, report: report, statuses: map[string]string{}, silent: map[string]bool{}, endless: map[string]bool{}}
 	d.progress.Store(id, watch)
 
@@ -33,7 +34,7 @@ func (d *Driver) progressOf(id levels.TaskID) *progressWatch {
 // progressWatch belongs to the goroutine of its task.
 type progressWatch struct {
 	id     levels.TaskID
-	report func(levels.TaskProgressed)
+	report func(machine.TaskProgressed)
 	// statuses holds the last STATUS= of each service.
 	statuses map[string]string
 	// silent holds the units that cannot send notifications, or that have no timeout to extend.
@@ -44,7 +45,7 @@ type progressWatch struct {
 
 // check reads the open units of a task and reports them.
 func (w *progressWatch) check(ctx context.Context, s *session, t *task) {
-	verb, event := t.verb, levels.TaskProgressed{Task: w.id}
+	verb, event := t.verb, machine.TaskProgressed{Task: w.id}
 	if verb == "stop" { // it reports all outcomes at its end
 		for _, member := range t.members() {
 			event.Queued = append(event.Queued, member.Unit)
@@ -97,7 +98,7 @@ func (s *state) isWorking(verb string) bool {
 }
 
 // read returns the progress of a service, unless systemd would not end it if it hung, or has timed out an earlier step.
-func (w *progressWatch) read(ctx context.Context, s *session, verb, unit string) (progress levels.UnitProgress, ok bool) {
+func (w *progressWatch) read(ctx context.Context, s *session, verb, unit string) (progress machine.UnitProgress, ok bool) {
 	timeoutName := "TimeoutStartUSec"
 	if verb == "stop" {
 		timeoutName = "TimeoutStopUSec"
@@ -112,5 +113,5 @@ func (w *progressWatch) read(ctx context.Context, s *session, verb, unit string)
 	before, known := w.statuses[unit]
 	w.statuses[unit] = status
 
-	return levels.UnitProgress{Unit: unit, Timeout: time.Duration(usec) * time.Microsecond, HasNewStatus: known && status != before}, true
+	return machine.UnitProgress{Unit: unit, Timeout: time.Duration(usec) * time.Microsecond, HasNewStatus: known && status != before}, true
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestProgressIsReported checks that a start reports all its services, and the status texts of those that can extend a finite timeout.
@@ -25,14 +26,14 @@ func TestProgressIsReported(t *testing.T) {
 	}
 	f.target("cssc-init-0.target", members)
 	d := newDriver(t, f)
-	events := make(chan levels.TaskProgressed, 100)
-	defer d.WatchProgress(7, func(event levels.TaskProgressed) {
+	events := make(chan machine.TaskProgressed, 100)
+	defer d.WatchProgress(7, func(event machine.TaskProgressed) {
 		f.set(func() { members["db.service"].typed["StatusText"] = "2 %" })
 		events <- event
 	})()
-	start := startInBackground(t, d, levels.StartUnits{Task: 7, Target: level(0)})
+	start := startInBackground(t, d, machine.StartUnits{Task: 7, Target: level(0)})
 	for _, hasNewStatus := range []bool{false, true, false} {
-		want := levels.TaskProgressed{Task: 7, Working: []levels.UnitProgress{{Unit: "db.service", Timeout: 90 * time.Second, HasNewStatus: hasNewStatus}}}
+		want := machine.TaskProgressed{Task: 7, Working: []machine.UnitProgress{{Unit: "db.service", Timeout: 90 * time.Second, HasNewStatus: hasNewStatus}}}
 		want.InTime = sortedUnits(members)
 		select {
 		case got := <-events:
@@ -72,21 +73,21 @@ func TestOverdueStopsAreReported(t *testing.T) {
 	}
 	f.target("cssc-master-0.target", members)
 	d := newDriver(t, f)
-	events := make(chan levels.TaskProgressed, 1000)
-	defer d.WatchProgress(7, func(event levels.TaskProgressed) {
+	events := make(chan machine.TaskProgressed, 1000)
+	defer d.WatchProgress(7, func(event machine.TaskProgressed) {
 		f.set(func() {
 			members["stuck.service"].state.subState, members["queued.service"].state.activeState = "stop-sigkill", "active"
 		})
 		events <- event
 	})()
 	background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) {
-		return d.Stop(ctx, levels.StopUnits{Task: 7, Target: levels.RoleTarget(levels.RoleMaster, 0)})
+		return d.Stop(ctx, machine.StopUnits{Task: 7, Target: levels.RoleTarget(levels.RoleMaster, 0)})
 	})
-	ctx, want := limited(t), levels.TaskProgressed{
+	ctx, want := limited(t), machine.TaskProgressed{
 		Task: 7, InTime: []string{"cssc-resource@slow.service", "patient-orphans.service", "saving.service"},
 		Overdue: []string{"cssc-resource@busy.service", "orphans.service", "stuck.service"}, Queued: []string{"queued.service"},
 	}
-	for got := (levels.TaskProgressed{}); !reflect.DeepEqual(got, want); {
+	for got := (machine.TaskProgressed{}); !reflect.DeepEqual(got, want); {
 		select {
 		case got = <-events:
 		case <-ctx.Done():

@@ -3,7 +3,7 @@ package units
 import (
 	"testing"
 
-	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestSlowReload
@@ -34,7 +34,7 @@ func TestSlowReload(t *testing.T) {
 	reloaded := make(chan error, 1)
 	go func() { reloaded <- d.Reload(t.Context()) }()
 	<-begun
-	wantMembers(t, startInBackground(t, d, levels.StartUnits{Target: level(0)}).wait(t), map[string]string{"a.service": "done"})
+	wantMembers(t, startInBackground(t, d, machine.StartUnits{Target: level(0)}).wait(t), map[string]string{"a.service": "done"})
 	if err := <-reloaded; err != nil {
 		t.Errorf("Reload: %v", err)
 	}

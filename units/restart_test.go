@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestTasksFinishWithoutSignals drops all signals. Start and Stop must then find the results by
@@ -23,7 +24,7 @@ func TestTasksFinishWithoutSignals(t *testing.T) {
 	})
 	d := newDriver(t, f)
 	f.set(func() { f.mute = true })
-	w := startInBackground(t, d, levels.StartUnits{Target: level(0)})
+	w := startInBackground(t, d, machine.StartUnits{Target: level(0)})
 	f.called(t, "EnqueueUnitJob", 1)
 	f.finish("ok.service")
 	wantMembers(t, w.wait(t), map[string]string{
@@ -31,7 +32,7 @@ func TestTasksFinishWithoutSignals(t *testing.T) {
 		"never.service": "failed it was not started: a unit that it requires failed, or its job timed out",
 	})
 	stop := background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) {
-		return d.Stop(ctx, levels.StopUnits{Target: level(0)})
+		return d.Stop(ctx, machine.StopUnits{Target: level(0)})
 	})
 	wantMembers(t, stop.wait(t), map[string]string{"ok.service": "done", "bad.service": "already", "never.service": "already"})
 }
@@ -41,7 +42,7 @@ func TestStartFinishesAfterLosingSignals(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
 	f.target("cssc-init-0.target", map[string]*fakeUnit{"one.service": {hold: true}, "other.service": {hold: true}})
-	w := startInBackground(t, newDriver(t, f), levels.StartUnits{Target: level(0)})
+	w := startInBackground(t, newDriver(t, f), machine.StartUnits{Target: level(0)})
 	f.called(t, "ListUnitsByNames", 1)
 	f.finish("one.service")
 	<-w.reported
@@ -60,11 +61,11 @@ func TestSignalsReplacePolling(t *testing.T) {
 	d.pollInterval = math.MaxInt64
 	for range 10 {
 		f.set(func() { f.calls = nil })
-		w := startInBackground(t, d, levels.StartUnits{Target: level(0)})
+		w := startInBackground(t, d, machine.StartUnits{Target: level(0)})
 		f.called(t, "EnqueueUnitJob cssc-init-0.target start", 1)
 		f.finish("a.service")
 		w.wait(t)
-		if _, err := d.Stop(limited(t), levels.StopUnits{Target: level(0)}); err != nil {
+		if _, err := d.Stop(limited(t), machine.StopUnits{Target: level(0)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -98,7 +99,7 @@ func TestResumeStartsOnlyMissingUnits(t *testing.T) {
 					f.units["ran.service"].state.inactiveExit = monotonicNow()
 				}
 			})
-			action := levels.StartUnits{Target: level(0), Resume: true, Since: since}
+			action := machine.StartUnits{Target: level(0), Resume: true, Since: since}
 			wantMembers(t, startInBackground(t, newDriver(t, f), action).wait(t), map[string]string{"ran.service": "done", "other.service": c.outcome})
 			var requested []string
 			for _, call := range f.log() {
@@ -139,7 +140,7 @@ func TestInvalidSignalsAreIgnored(t *testing.T) {
 	f := newFake(t)
 	f.target("cssc-init-0.target", map[string]*fakeUnit{"slow.service": {hold: true}})
 	d := newDriver(t, f)
-	w := startInBackground(t, d, levels.StartUnits{Target: level(0)})
+	w := startInBackground(t, d, machine.StartUnits{Target: level(0)})
 	f.called(t, "ListUnitsByNames", 1)
 	s, err := d.link.session(limited(t))
 	if err != nil {
@@ -204,7 +205,7 @@ func TestTaskSurvivesReexecAndBusRestart(t *testing.T) {
 			t.Parallel()
 			f := newFake(t)
 			f.target("cssc-init-0.target", map[string]*fakeUnit{"slow.service": {hold: true}, "missed.service": {hold: true, result: "failed", after: "failed"}})
-			w := startInBackground(t, newDriver(t, f), levels.StartUnits{Target: level(0)})
+			w := startInBackground(t, newDriver(t, f), machine.StartUnits{Target: level(0)})
 			f.called(t, "ListUnitsByNames", 1)
 			interrupt(t, f)
 			f.finish("missed.service")
@@ -236,7 +237,7 @@ func TestLostReplyIsResolvedByPolling(t *testing.T) {
 		return []any{}, true, errors.New("the reply is lost")
 	}
 	f.set(func() { f.answer = loseReply })
-	w := startInBackground(t, newDriver(t, f), levels.StartUnits{Target: level(0)})
+	w := startInBackground(t, newDriver(t, f), machine.StartUnits{Target: level(0)})
 	<-broken
 	f.bus.Start(t)
 	f.connect(t)

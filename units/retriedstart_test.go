@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestRestartHoldsDuringAStart fails the start job of a unit with Restart=, and goes on when the task has seen the pause.
@@ -32,7 +33,7 @@ func TestRestartHoldsDuringAStart(t *testing.T) {
 		f.target("cssc-init-0.target", map[string]*fakeUnit{"a.service": unit})
 		d := newDriver(t, f)
 		start := background(t, func(ctx context.Context, report func(levels.Member)) ([]levels.Member, error) {
-			return d.Start(ctx, levels.StartUnits{Target: level(0)}, report)
+			return d.Start(ctx, machine.StartUnits{Target: level(0)}, report)
 		})
 		f.called(t, "Get "+serviceInterface+" RestartUSec", 1)
 		f.set(func() {

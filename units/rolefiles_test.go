@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestRoleConditions covers units of one role, of both and of another level as well, what members start, and units that
@@ -105,7 +106,7 @@ func TestMembersOfOtherGenerators(t *testing.T) {
 			t.Fatalf("RecordGenerated = %v, %v, want %v", isNew, err, want)
 		}
 	}
-	ranges := LevelRangesOf(levels.DefaultConfig("n1"))
+	ranges := LevelRangesOf(machine.DefaultConfig("n1"))
 	if target := Generate(ranges, Listed{}.Scan(root)).Files["cssc-master-1.target"]; strings.Contains(target, "box.service") {
 		t.Errorf("cssc-generator has read the output of another generator:\n%s", target)
 	}

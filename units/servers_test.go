@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/linux/sockets"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // formerServer has listened for the first minute of the boot, and has no process left. successor is the group that then has its port, or 0.
@@ -54,7 +55,7 @@ func TestActiveUnitWithoutItsDaemon(t *testing.T) {
 		if err != nil || (len(ended) > 0) != c.hasFailed || c.hasFailed && ended[0].Outcome != levels.OutcomeFailed {
 			t.Errorf("%s: got %+v, %v", c.name, ended, err)
 		}
-		if _, err = d.Start(limited(t), levels.StartUnits{Target: level(0)}, nil); err != nil {
+		if _, err = d.Start(limited(t), machine.StartUnits{Target: level(0)}, nil); err != nil {
 			t.Fatal(err)
 		}
 		if restarts := f.count("EnqueueUnitJob a.service try-restart"); (restarts > 0) != c.hasFailed {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // jobRequests returns the requested jobs, sorted, because the fake handles the calls of a batch in any order.
@@ -60,7 +61,7 @@ func TestStartOfSocketWhoseServiceRuns(t *testing.T) {
 				return nil, false, nil
 			}
 		})
-		members, err := newDriver(t, f).Start(limited(t), levels.StartUnits{Target: level(0), Units: []string{"a.socket"}}, nil)
+		members, err := newDriver(t, f).Start(limited(t), machine.StartUnits{Target: level(0), Units: []string{"a.socket"}}, nil)
 		if err != nil || len(members) != 1 || members[0].Outcome != outcome || f.count("EnqueueUnitJob a.service restart") != 1 {
 			t.Errorf("got %+v, %v after %q; want %v after one restart", members, err, jobRequests(f), outcome)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Start starts the members of a target and returns when all have finished. It calls report for each
@@ -17,7 +18,7 @@ import (
 //
 // If the bus is lost, Start continues on the next connection. The error says that systemd did not
 // answer before ctx ended or refused the request. A failed member is not an error but an outcome.
-func (d *Driver) Start(ctx context.Context, action levels.StartUnits, report func(levels.Member)) ([]levels.Member, error) {
+func (d *Driver) Start(ctx context.Context, action machine.StartUnits, report func(levels.Member)) ([]levels.Member, error) {
 	d.jobs.waitTargetStop(ctx, d.targetUnit(action.Target))
 	w := d.newTask("start", d.targetUnit(action.Target), action.Units)
 	defer d.endTask(w)

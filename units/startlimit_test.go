@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestOwnAttemptGivesBackTheStartLimit fails three units. Only one was started by the driver, and then restarted by systemd.
@@ -21,7 +21,7 @@ func TestOwnAttemptGivesBackTheStartLimit(t *testing.T) {
 	f.target("cssc-init-0.target", map[string]*fakeUnit{units[0]: broken("failed", 5), units[1]: loop, units[2]: broken("", 0)})
 	f.set(func() { f.units[units[0]].state.inactiveExit = 1 })
 	d := newDriver(t, f)
-	if _, err := d.Start(limited(t), levels.StartUnits{Target: level(0), Units: units[1:]}, nil); err != nil {
+	if _, err := d.Start(limited(t), machine.StartUnits{Target: level(0), Units: units[1:]}, nil); err != nil {
 		t.Fatal(err)
 	}
 	before, err := d.Ended(limited(t), units)

@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Stop stops the members of a target and returns when all are inactive. Then it stops the target in
@@ -31,7 +32,7 @@ import (
 // With Kill, every process of the units gets SIGKILL, repeatedly until none is left. Stop commands
 // are spared for a second, those of a resource always. The error says that systemd did not answer
 // before ctx ended, or that units were still active then.
-func (d *Driver) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Member, error) {
+func (d *Driver) Stop(ctx context.Context, action machine.StopUnits) ([]levels.Member, error) {
 	if action.Overdue > 0 {
 		return d.killOverdue(ctx, action.Units, action.Overdue)
 	}

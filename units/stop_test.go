@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestKillSparesAStopUnderWay also checks that the error of a stop without a target names a unit.
@@ -33,7 +34,7 @@ func TestKillSparesAStopUnderWay(t *testing.T) {
 			return nil, false, nil
 		}
 	})
-	_, err := newDriver(t, f).Stop(ctx, levels.StopUnits{Units: sortedUnits(members), Kill: true})
+	_, err := newDriver(t, f).Stop(ctx, machine.StopUnits{Units: sortedUnits(members), Kill: true})
 	if !errors.Is(err, context.Canceled) || !strings.HasPrefix(err.Error(), "stop a.service: ") {
 		t.Errorf("got %v, want a canceled stop of a.service", err)
 	}
@@ -59,15 +60,15 @@ func TestStopEndsProcessesOfAnInactiveService(t *testing.T) {
 	master := levels.RoleTarget(levels.RoleMaster, 1)
 	for name, test := range map[string]struct {
 		target  levels.Target
-		action  levels.StopUnits
+		action  machine.StopUnits
 		state   string
 		signals int
 	}{
-		"demote":         {master, levels.StopUnits{Target: master}, "active", 1},
-		"stopped before": {master, levels.StopUnits{Target: master}, "inactive", 1},
-		"stray":          {master, levels.StopUnits{Units: []string{"a.service"}}, "active", 1},
-		"init":           {level(1), levels.StopUnits{Target: level(1)}, "active", 0},
-		"init by name":   {level(1), levels.StopUnits{Units: []string{"a.service"}}, "active", 0},
+		"demote":         {master, machine.StopUnits{Target: master}, "active", 1},
+		"stopped before": {master, machine.StopUnits{Target: master}, "inactive", 1},
+		"stray":          {master, machine.StopUnits{Units: []string{"a.service"}}, "active", 1},
+		"init":           {level(1), machine.StopUnits{Target: level(1)}, "active", 0},
+		"init by name":   {level(1), machine.StopUnits{Units: []string{"a.service"}}, "active", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -124,7 +125,7 @@ func TestFailedStopCommandOfAOneshotService(t *testing.T) {
 		}
 	}
 	f.target("cssc-master-1.target", members)
-	stopped, err := newDriver(t, f).Stop(limited(t), levels.StopUnits{Target: levels.RoleTarget(levels.RoleMaster, 1)})
+	stopped, err := newDriver(t, f).Stop(limited(t), machine.StopUnits{Target: levels.RoleTarget(levels.RoleMaster, 1)})
 	if err != nil || len(stopped) != len(want) {
 		t.Fatalf("got %v, %v", stopped, err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/linux/packagelock"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func TestUnitThatWasStoppedWithAnotherOne(t *testing.T) {
@@ -96,7 +97,7 @@ func TestStartSparesAStoppedUnit(t *testing.T) {
 		"app.service": {state: state{wants: []string{"db.service"}}}, "web.service": {state: state{wants: []string{"up.service"}}},
 	})
 	f.target("cssc-init-1.target", map[string]*fakeUnit{"db.service": {}, "up.service": {state: state{activeState: "active"}}})
-	order := levels.StartUnits{Target: level(0), Spared: []string{"db.service", "up.service"}}
+	order := machine.StartUnits{Target: level(0), Spared: []string{"db.service", "up.service"}}
 	members, err := newDriver(t, f).Start(limited(t), order, nil)
 	want := []levels.Member{
 		{Unit: "app.service", Outcome: levels.OutcomeFailed, Reason: "its start would start db.service, which is stopped", StoppedNeed: "db.service"},
@@ -123,7 +124,7 @@ func TestCanceledStartNamesItsCause(t *testing.T) {
 	d := newDriver(t, f)
 	for _, want := range []levels.Member{{Unit: "db.service"}, {Unit: "app.service", IsNeedAway: true}} {
 		want.Outcome, want.Reason, want.IsRequested = levels.OutcomeFailed, "its start job was canceled", true
-		members, err := d.Start(limited(t), levels.StartUnits{Target: level(0), Units: []string{want.Unit}}, nil)
+		members, err := d.Start(limited(t), machine.StartUnits{Target: level(0), Units: []string{want.Unit}}, nil)
 		if err != nil || !slices.Equal(members, []levels.Member{want}) {
 			t.Errorf("got %+v, %v; want %+v", members, err, want)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const mailUnit, mailDaemon = "mail.service", "mail@-.service"
@@ -62,7 +63,7 @@ func TestStartIncludesSubunits(t *testing.T) {
 			daemon := failedDaemon(1 << 60) // the fake renews the time stamps of the active member
 			daemon.after, daemon.hold, daemon.state.inactiveExit = after, true, 90
 			f, d := newMailFake(t, daemon, isWanted)
-			start := startInBackground(t, d, levels.StartUnits{Target: levels.PlainTarget("master"), Units: []string{mailUnit}})
+			start := startInBackground(t, d, machine.StartUnits{Target: levels.PlainTarget("master"), Units: []string{mailUnit}})
 			if isWanted {
 				f.called(t, "ListUnitsByNames ["+mailDaemon, 1)
 			} else {
@@ -78,7 +79,7 @@ func TestSubunitThatDoesNotStopFailsItsMember(t *testing.T) {
 	t.Parallel()
 	_, d := newMailFake(t, &fakeUnit{state: state{activeState: "active"}, stopState: "active"}, true)
 	got := background(t, func(ctx context.Context, _ func(levels.Member)) ([]levels.Member, error) {
-		return d.Stop(ctx, levels.StopUnits{Units: []string{mailUnit}})
+		return d.Stop(ctx, machine.StopUnits{Units: []string{mailUnit}})
 	}).wait(t)
 	if !strings.HasPrefix(got[mailUnit], "failed mail@-.service: still active") {
 		t.Errorf("got %v, want a failed member", got)
@@ -125,7 +126,7 @@ func TestGeneratedServiceIsListed(t *testing.T) {
 		if !slices.Contains(masks, "default.target.wants/box.service") || RoleConditions(listed.Scan(root))["box.service.d/"+roleDropIn] == "" {
 			t.Errorf("witness %t: it has no condition, or its link is not in %q", listed.IsWitness, masks)
 		}
-		if got := listed.CheckGraph(root, LevelRangesOf(levels.DefaultConfig(""))); len(got) > 0 {
+		if got := listed.CheckGraph(root, LevelRangesOf(machine.DefaultConfig(""))); len(got) > 0 {
 			t.Errorf("witness %t: got the findings %v", listed.IsWitness, got)
 		}
 	}

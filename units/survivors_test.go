@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func TestOnlyALongWaitAfterSIGKILLIsAFailure(t *testing.T) {
@@ -28,7 +29,7 @@ func TestOnlyALongWaitAfterSIGKILLIsAFailure(t *testing.T) {
 		if c.want != levels.OutcomeFailed {
 			continue
 		}
-		members, err = driver.Stop(limited(t), levels.StopUnits{Units: []string{"a.service"}})
+		members, err = driver.Stop(limited(t), machine.StopUnits{Units: []string{"a.service"}})
 		if err != nil || len(members) != 1 || !members[0].IsStuck {
 			t.Errorf("%s: its stop returns %+v, %v; want a failure without a wait", name, members, err)
 		}

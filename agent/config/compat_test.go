@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func TestNoKeyOfCompatChangesOrStopsAnything(t *testing.T) {
@@ -47,7 +48,7 @@ func TestCompatFileKeepsItsSettingsBelowTheMainFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := c.Levels.OnMemberFailure; got[levels.RoleMaster] != levels.FailureReport || got[levels.RoleVice] != levels.FailureRestart {
+	if got := c.Levels.OnMemberFailure; got[levels.RoleMaster] != machine.FailureReport || got[levels.RoleVice] != machine.FailureRestart {
 		t.Errorf("on_member_failure is %v, want report from compat.toml and restart from cssc.toml", got)
 	}
 	if got, want := fmt.Sprint(c.IgnoredKeys, c.CompatSettings), fmt.Sprintf("[ignore_links] [%s]", filepath.Join(dir, "compat.toml")); got != want {

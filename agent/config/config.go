@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Config is a complete configuration with all defaults.
 type Config struct {
 	// Levels is the configuration of package levels.
-	Levels levels.Config
+	Levels machine.Config
 	// Nodes are the configured nodes in order of preference for roles. It is empty in a cluster of
 	// one without a node table.
 	Nodes      []Node
@@ -223,7 +224,7 @@ type Endpoints struct {
 
 func defaults(node levels.NodeID) Config {
 	return Config{
-		Levels: levels.DefaultConfig(node),
+		Levels: machine.DefaultConfig(node),
 		Mastership: Mastership{
 			Profile:            "default",
 			Lease:              profileLease("default"),

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // write creates a configuration directory from pairs of name and text.
@@ -40,7 +41,7 @@ func TestNoFileIsAClusterOfOne(t *testing.T) {
 		if c.Levels.Node != "host1" || !c.ClusterOfOne() || len(c.Files) != 0 || !c.Levels.Eligible {
 			t.Errorf("load(%s) = %+v, want an eligible cluster of one named host1", dir, c)
 		}
-		if got, want := c.Levels.Sequences, levels.DefaultConfig("host1").Sequences; got[levels.Init].LevelRange != want[levels.Init].LevelRange {
+		if got, want := c.Levels.Sequences, machine.DefaultConfig("host1").Sequences; got[levels.Init].LevelRange != want[levels.Init].LevelRange {
 			t.Errorf("init level range =  %v, want %v", got[levels.Init].LevelRange, want[levels.Init].LevelRange)
 		}
 	}
@@ -125,7 +126,7 @@ func TestEverySettingIsRead(t *testing.T) {
 		{"nodes", len(c.Nodes) == 3 && c.Nodes[0].Address == "192.0.2.1:7946" && c.Nodes[1].Address == "192.0.2.2:7946" && !c.Nodes[2].Eligible && c.Nodes[2].Vote && c.Nodes[0].Eligible},
 		{"node", c.Levels.Node == "n2" && c.Levels.Eligible && !c.ClusterOfOne()},
 		{"init", init.LevelRange.Top == 4 && init.Timeout == time.Minute && init.OnFailure == levels.PolicyContinue},
-		{"init 3", init.Levels[3] == levels.LevelConfig{Timeout: 5 * time.Minute, OnFailure: levels.PolicyHold}},
+		{"init 3", init.Levels[3] == machine.LevelConfig{Timeout: 5 * time.Minute, OnFailure: levels.PolicyHold}},
 		{"shut", shut.LevelRange.Top == 10 && shut.Levels[levels.Last].Timeout == 10*time.Second},
 		{"component", component.Timeout == 7*time.Second && component.OnFailure == levels.PolicyAbort && component.Unit == "naming.service"},
 		{"required", len(component.Required) == 3 && component.Required[1] == levels.Position{Sequence: levels.Init, Level: levels.Last}},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -67,13 +68,13 @@ func (r *reader) mastership(t *table) {
 func (r *reader) roles(t *table) {
 	actions := []string{"report", "restart", "switchover"} // in the order of levels.FailureAction
 	t.sub("master", func(t *table) { r.role(t, levels.RoleMaster, actions) })
-	t.sub("vice", func(t *table) { r.role(t, levels.RoleVice, actions[:levels.FailureSwitchover]) })
+	t.sub("vice", func(t *table) { r.role(t, levels.RoleVice, actions[:machine.FailureSwitchover]) })
 }
 
 func (r *reader) role(t *table, role levels.Role, actions []string) {
 	action := actions[r.config.Levels.OnMemberFailure[role]]
 	t.choice("on_member_failure", actions, &action)
-	r.config.Levels.OnMemberFailure[role] = levels.FailureAction(slices.Index(actions, action))
+	r.config.Levels.OnMemberFailure[role] = machine.FailureAction(slices.Index(actions, action))
 }
 
 // checkMastership fills in the values that follow from the lease and checks the relations that the
@@ -147,14 +148,14 @@ func (r *reader) deriveRecovery() {
 	}
 	recovery.MoveLimit, recovery.MoveWindow, recovery.Checks = c.Mastership.FlapLimit, c.Mastership.FlapWindow, nil
 	for _, check := range slices.Concat(c.Checks, c.OfNode.Checks) {
-		timing := levels.CheckTiming{RiseLag: check.Interval + check.Timeout, HasStartPeriod: r.isSet("start_period of " + check.Name)}
+		timing := machine.CheckTiming{RiseLag: check.Interval + check.Timeout, HasStartPeriod: r.isSet("start_period of " + check.Name)}
 		timing.PassesOnOne = check.PassesOnOne
 		// The kernel reports a link at once. With a higher count, the other node has a failed attempt before this one has its verdict.
 		if check.Fall == 1 && check.Kind != CheckLink {
 			timing.FallLag = check.Interval
 		}
 		if recovery.Checks == nil {
-			recovery.Checks = map[string]levels.CheckTiming{}
+			recovery.Checks = map[string]machine.CheckTiming{}
 		}
 		recovery.Checks[check.Name] = timing
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestRecoveryFollowsTheSettings checks the limits and the timing that the recovery gets. The failback must not change the hash.
@@ -13,10 +14,10 @@ func TestRecoveryFollowsTheSettings(t *testing.T) {
 	const checks = "[[check]]\nname = \"slow\"\nping = \"192.0.2.1\"\n[[check]]\nname = \"quick\"\nping = \"192.0.2.2\"\nfall = 1\n"
 	const limits = "[sequence.promote]\non_failure = \"abort\"\ntimeout = \"90s\"\n[mastership]\nflap_limit = 5\nflap_window = \"1m\"\n"
 	c := loaded(t, three+checks+limits+"failback = \"90s\"\n")
-	want := levels.RecoveryConfig{
+	want := machine.RecoveryConfig{
 		MoveLimit: 5, MoveWindow: time.Minute, Failback: 90 * time.Second, Sequences: []levels.Sequence{levels.Init, levels.Demote},
 		Untimed: []levels.Sequence{levels.Init, levels.Shut, levels.Demote, levels.Disqualify, levels.Qualify}, ShutdownTimeout: 55 * time.Minute,
-		Checks: map[string]levels.CheckTiming{"slow": {RiseLag: 2 * time.Second}, "quick": {FallLag: time.Second, RiseLag: 2 * time.Second}},
+		Checks: map[string]machine.CheckTiming{"slow": {RiseLag: 2 * time.Second}, "quick": {FallLag: time.Second, RiseLag: 2 * time.Second}},
 	}
 	if !reflect.DeepEqual(c.Levels.Recovery, want) {
 		t.Errorf("got %+v, want %+v", c.Levels.Recovery, want)

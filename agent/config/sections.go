@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/upgrade"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -168,7 +169,7 @@ func (r *reader) level(t *table, position levels.Position) {
 	t.duration("timeout", time.Millisecond, maxDuration, &settings.Timeout)
 	t.policy("on_failure", &settings.OnFailure)
 	if sequence.Levels == nil {
-		sequence.Levels = map[levels.Level]levels.LevelConfig{}
+		sequence.Levels = map[levels.Level]machine.LevelConfig{}
 	}
 	sequence.Levels[position.Level] = settings
 	r.levels[position] = t.source.at(t.path, "")
@@ -178,7 +179,7 @@ func (r *reader) component(t *table) {
 	name := ""
 	t.require("name", `every [[component]] needs the name that it registers under`)
 	named := t.text("name", &name)
-	var settings levels.ComponentConfig
+	var settings machine.ComponentConfig
 	t.duration("timeout", time.Millisecond, maxDuration, &settings.Timeout)
 	t.policy("on_failure", &settings.OnFailure)
 	t.text("unit", &settings.Unit)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // family is a vice of the default group and the master of db. Its group mail does not run.
@@ -53,7 +54,7 @@ func TestMetricsShowAllGroups(t *testing.T) {
 	t.Parallel()
 	f := newFamily()
 	s, address := serving(t, f)
-	s.ObserveGroup("db", &f.db.Status().View, []levels.Action{levels.ReportTargetLost{}})
+	s.ObserveGroup("db", &f.db.Status().View, []machine.Action{machine.ReportTargetLost{}})
 	page := ask(t, "GET", "http://"+address+"/metrics").body
 	for text, isWanted := range map[string]bool{
 		"cssc_term 3": true, `cssc_term{group="db"} 5`: true, `cssc_lease_remaining_seconds{group="db"} 1.5`: true,

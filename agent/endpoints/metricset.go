@@ -13,6 +13,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // metricSet holds all metrics of cssc-metrics(7). Every label has a fixed or configured set of values, so clients
@@ -148,7 +149,7 @@ func (m *metricSet) count(path string, code int) {
 
 // observe counts the events of the agent. The event loop calls it, so it must take only
 // microseconds.
-func (m *groupMetrics) observe(view *levels.View, notices []levels.Action) {
+func (m *groupMetrics) observe(view *levels.View, notices []machine.Action) {
 	if view.Master != "" && view.Term > m.term {
 		if m.term != 0 {
 			m.transitions.Inc()
@@ -157,17 +158,17 @@ func (m *groupMetrics) observe(view *levels.View, notices []levels.Action) {
 	}
 	for _, notice := range notices {
 		switch notice := notice.(type) {
-		case levels.ReportSequenceFinished:
+		case machine.ReportSequenceFinished:
 			m.finished(&notice.Record)
-		case levels.ReportStateChanged:
+		case machine.ReportStateChanged:
 			if notice.Role != notice.OldRole {
 				m.roles.WithLabelValues(notice.Role.String()).Inc()
 			}
-		case levels.ReportHeld:
+		case machine.ReportHeld:
 			m.held.WithLabelValues(notice.Position.Sequence.String()).Inc()
-		case levels.ReportOperationFinished:
+		case machine.ReportOperationFinished:
 			m.operations.WithLabelValues(notice.Operation.Kind.String(), notice.Operation.Result.String()).Inc()
-		case levels.ReportTargetLost:
+		case machine.ReportTargetLost:
 			m.lostTargets.Inc()
 		default:
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // described returns the names of the package's own metrics as "name{label,label}".
@@ -71,15 +72,15 @@ func TestMetricsShowEvents(t *testing.T) {
 		}}},
 	}
 	view := &s.options.Source.Status().View
-	s.Observe(view, []levels.Action{
-		levels.ReportStateChanged{Role: levels.RoleMaster, OldRole: levels.RoleVice},
-		levels.ReportSequenceFinished{Record: record},
-		levels.ReportHeld{Position: levels.Position{Sequence: levels.Init}},
-		levels.ReportOperationFinished{Operation: levels.OperationView{Kind: levels.OperationSwitchover, Result: levels.ResultDone}},
+	s.Observe(view, []machine.Action{
+		machine.ReportStateChanged{Role: levels.RoleMaster, OldRole: levels.RoleVice},
+		machine.ReportSequenceFinished{Record: record},
+		machine.ReportHeld{Position: levels.Position{Sequence: levels.Init}},
+		machine.ReportOperationFinished{Operation: levels.OperationView{Kind: levels.OperationSwitchover, Result: levels.ResultDone}},
 	})
 	next := *view
 	next.Term++
-	s.Observe(&next, []levels.Action{levels.ReportTargetLost{}})
+	s.Observe(&next, []machine.Action{machine.ReportTargetLost{}})
 	page := ask(t, "GET", "http://"+address+"/metrics").body
 	for _, want := range []string{
 		`cssc_build_info{goversion="go`, `cssc_node_info{cluster="lab",node="n1"} 1`,

@@ -25,7 +25,7 @@ func TestPrometheusRulesUseExistingNames(t *testing.T) {
 		name, list, _ := strings.Cut(strings.TrimSuffix(metric, "}"), "{")
 		labels[name] = append(strings.Split(list, ","), "group")
 	}
-	kinds := read("levels/api_problemkind.go")
+	kinds := read("levels/problemkind.go")
 	selectors := regexp.MustCompile(`(cssc_\w+)(\{.*?})?`).FindAllStringSubmatch(read("contrib/prometheus/cssc.rules.yml"), -1)
 	if len(selectors) == 0 {
 		t.Fatal("the rules use no metric")

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -69,12 +70,12 @@ func (s *Server) Problem() string {
 
 // Observe counts the events that the agent reports with a view. Only the event loop calls it. It
 // takes microseconds, and nothing if the server has never listened.
-func (s *Server) Observe(view *levels.View, notices []levels.Action) {
+func (s *Server) Observe(view *levels.View, notices []machine.Action) {
 	s.ObserveGroup("", view, notices)
 }
 
 // ObserveGroup is [Server.Observe] for the event loop of any group.
-func (s *Server) ObserveGroup(group string, view *levels.View, notices []levels.Action) {
+func (s *Server) ObserveGroup(group string, view *levels.View, notices []machine.Action) {
 	if m := s.metricSet.Load(); m != nil {
 		m.ofGroup(group).observe(view, notices)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // install returns a directory of OCF with agents of the provider test, by their names.
@@ -79,7 +80,7 @@ func TestVerifyNamesWhatCannotStart(t *testing.T) {
 		{"test:Refusing", nil, "ocf:test:Refusing meta-data returned 1 (OCF_ERR_GENERIC), it has failed: out of order"},
 		{"test:Endless", nil, "ocf:test:Endless meta-data: its output has more than 1048576 bytes"},
 	} {
-		loaded := config.Config{Levels: levels.DefaultConfig("n1"), Resources: []config.Resource{{Name: "web", Agent: "ocf:" + c.agent, Parameters: c.parameters}}}
+		loaded := config.Config{Levels: machine.DefaultConfig("n1"), Resources: []config.Resource{{Name: "web", Agent: "ocf:" + c.agent, Parameters: c.parameters}}}
 		problems, _ := Verify(t.Context(), root, loaded)
 		if c.want == "" && len(problems) == 0 {
 			continue
@@ -105,7 +106,7 @@ func TestAgentsValidateWhatComesFirst(t *testing.T) {
 	add := func(name, do string, role levels.Role, level levels.Level) config.Resource {
 		return config.Resource{Name: name, Agent: "ocf:test:Web", Target: levels.RoleTarget(role, level), Parameters: map[string]string{"do": do}}
 	}
-	c := config.Config{Levels: levels.DefaultConfig("n1"), Resources: []config.Resource{
+	c := config.Config{Levels: machine.DefaultConfig("n1"), Resources: []config.Resource{
 		add("later", "exit 6", levels.RoleMaster, 1), add("first", "echo no disk >&2; exit 6", levels.RoleMaster, 0),
 		add("second", "exit 6", levels.RoleMaster, 0), add("vice", "exit 3", levels.RoleVice, 1),
 	}}
@@ -148,7 +149,7 @@ func TestTimesOfTheAgent(t *testing.T) {
 	if got, want := (Metadata{}).Limits(config.Resource{}), (Limits{defaultLimit, defaultLimit, defaultLimit, defaultInterval}); got != want {
 		t.Errorf("without a description: %v, want %v", got, want)
 	}
-	c := config.Config{Levels: levels.DefaultConfig("n1"), Resources: []config.Resource{{Name: "web", Agent: "ocf:test:Web", Parameters: map[string]string{"do": "true"}}}}
+	c := config.Config{Levels: machine.DefaultConfig("n1"), Resources: []config.Resource{{Name: "web", Agent: "ocf:test:Web", Parameters: map[string]string{"do": "true"}}}}
 	_, warnings := Verify(t.Context(), root, c)
 	want := []string{"never promotes it", "the agent may take 2m0s, but promote gives a unit 1m30s", "the agent may take 1m40s, but demote gives"}
 	for i, text := range want {
@@ -156,7 +157,7 @@ func TestTimesOfTheAgent(t *testing.T) {
 			t.Fatalf("warnings %q, want %q", warnings, want)
 		}
 	}
-	c.Levels.Components = map[string]levels.ComponentConfig{"cssc-resource@web.service": {Timeout: 2 * time.Minute}}
+	c.Levels.Components = map[string]machine.ComponentConfig{"cssc-resource@web.service": {Timeout: 2 * time.Minute}}
 	if _, warnings := Verify(t.Context(), root, c); len(warnings) != 1 {
 		t.Errorf("with enough time: %q", warnings)
 	}

@@ -8,10 +8,11 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func pairWith(resources ...config.Resource) config.Config {
-	return config.Config{Levels: levels.DefaultConfig("n1"), Nodes: []config.Node{{Eligible: true}, {Eligible: true}}, Resources: resources}
+	return config.Config{Levels: machine.DefaultConfig("n1"), Nodes: []config.Node{{Eligible: true}, {Eligible: true}}, Resources: resources}
 }
 
 // requireFinding checks that there is one finding with the text, or none if that is empty.

@@ -7,47 +7,48 @@ import (
 	"unicode/utf8"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // eventNames holds one event of each type by its name in the boot log. A name never changes,
 // even if the type is renamed: the agent also reads the logs of earlier versions.
-func eventNames() map[string]levels.Event {
-	return map[string]levels.Event{
-		"RoleChanged":            levels.RoleChanged{},
-		"MasterProgress":         levels.MasterProgress{},
-		"LeadersSeen":            levels.RoleHoldersObserved{},
-		"Registered":             levels.Registered{},
-		"Unregistered":           levels.Unregistered{},
-		"CallbackDone":           levels.CallbackDone{},
-		"ComponentHealth":        levels.ComponentHealth{},
-		"CancellationSubscribed": levels.CancellationSubscribed{},
-		"ClientVanished":         levels.ClientVanished{},
-		"BusLost":                levels.BusLost{},
-		"MembersObserved":        levels.MembersObserved{},
-		"MembersEnded":           levels.MembersEnded{},
-		"MemberSettled":          levels.MemberSettled{},
-		"WorkFinished":           levels.TaskFinished{},
-		"TaskProgressed":         levels.TaskProgressed{},
-		"TargetLost":             levels.TargetLost{},
-		"ReloadObserved":         levels.ReloadObserved{},
-		"ChecksObserved":         levels.ChecksObserved{},
-		"NewServicesObserved":    levels.NewServicesObserved{},
-		"OperationRequested":     levels.OperationRequested{},
-		"RetryRequested":         levels.RetryRequested{},
-		"SkipRequested":          levels.SkipRequested{},
-		"AbortRequested":         levels.AbortRequested{},
-		"SyncRequested":          levels.SyncRequested{},
-		"Configured":             levels.Configured{},
-		"RoleReleased":           levels.RoleReleased{},
-		"PeersObserved":          levels.PeersObserved{},
-		"NodesObserved":          levels.NodesObserved{},
-		"ClientUnitsObserved":    levels.ClientUnitsObserved{},
-		"ResetsCounted":          levels.ResetsCounted{},
-		"PauseObserved":          levels.PauseObserved{},
-		"InterruptionObserved":   levels.InterruptionObserved{},
-		"SwitchoverRefused":      levels.SwitchoverRefused{},
-		"Ticked":                 levels.Ticked{},
-		"Resumed":                levels.Resumed{},
+func eventNames() map[string]machine.Event {
+	return map[string]machine.Event{
+		"RoleChanged":            machine.RoleChanged{},
+		"MasterProgress":         machine.MasterProgress{},
+		"LeadersSeen":            machine.RoleHoldersObserved{},
+		"Registered":             machine.Registered{},
+		"Unregistered":           machine.Unregistered{},
+		"CallbackDone":           machine.CallbackDone{},
+		"ComponentHealth":        machine.ComponentHealth{},
+		"CancellationSubscribed": machine.CancellationSubscribed{},
+		"ClientVanished":         machine.ClientVanished{},
+		"BusLost":                machine.BusLost{},
+		"MembersObserved":        machine.MembersObserved{},
+		"MembersEnded":           machine.MembersEnded{},
+		"MemberSettled":          machine.MemberSettled{},
+		"WorkFinished":           machine.TaskFinished{},
+		"TaskProgressed":         machine.TaskProgressed{},
+		"TargetLost":             machine.TargetLost{},
+		"ReloadObserved":         machine.ReloadObserved{},
+		"ChecksObserved":         machine.ChecksObserved{},
+		"NewServicesObserved":    machine.NewServicesObserved{},
+		"OperationRequested":     machine.OperationRequested{},
+		"RetryRequested":         machine.RetryRequested{},
+		"SkipRequested":          machine.SkipRequested{},
+		"AbortRequested":         machine.AbortRequested{},
+		"SyncRequested":          machine.SyncRequested{},
+		"Configured":             machine.Configured{},
+		"RoleReleased":           machine.RoleReleased{},
+		"PeersObserved":          machine.PeersObserved{},
+		"NodesObserved":          machine.NodesObserved{},
+		"ClientUnitsObserved":    machine.ClientUnitsObserved{},
+		"ResetsCounted":          machine.ResetsCounted{},
+		"PauseObserved":          machine.PauseObserved{},
+		"InterruptionObserved":   machine.InterruptionObserved{},
+		"SwitchoverRefused":      machine.SwitchoverRefused{},
+		"Ticked":                 machine.Ticked{},
+		"Resumed":                machine.Resumed{},
 	}
 }
 
@@ -77,8 +78,8 @@ type logRecord[E any] struct {
 
 // Normal returns the event as a replay would read it, so that a replay gives the same state. It replaces invalid UTF-8,
 // and returns an error for a value without a JSON form.
-func (c *Codec) Normal(event levels.Event) (levels.Event, error) {
-	if done, ok := event.(levels.CallbackDone); ok && utf8.ValidString(string(done.Client)) && utf8.ValidString(done.Message) {
+func (c *Codec) Normal(event machine.Event) (machine.Event, error) {
+	if done, ok := event.(machine.CallbackDone); ok && utf8.ValidString(string(done.Client)) && utf8.ValidString(done.Message) {
 		return event, nil // the most frequent event; JSON does not change it
 	}
 	body, err := json.Marshal(event)
@@ -108,7 +109,7 @@ func (c *Codec) decode(line []byte) (LoggedEvent, error) {
 	return LoggedEvent{Serial: record.Serial, Now: record.Now, Event: event}, err
 }
 
-func (c *Codec) decodeBody(kind string, body []byte) (levels.Event, error) {
+func (c *Codec) decodeBody(kind string, body []byte) (machine.Event, error) {
 	typ, known := c.types[kind]
 	if !known {
 		return nil, fmt.Errorf("event kind %q is unknown", kind)
@@ -117,5 +118,5 @@ func (c *Codec) decodeBody(kind string, body []byte) (levels.Event, error) {
 	if err := json.Unmarshal(body, value.Interface()); err != nil {
 		return nil, err
 	}
-	return value.Elem().Interface().(levels.Event), nil // all types come from eventNames
+	return value.Elem().Interface().(machine.Event), nil // all types come from eventNames
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // filled sets every field below value to a value that is not zero.
@@ -91,7 +92,7 @@ func TestEveryEventSurvivesTheLog(t *testing.T) {
 	for _, prototype := range eventNames() {
 		value := reflect.New(reflect.TypeOf(prototype)).Elem()
 		filled(t, value, 0)
-		event, ok := reflect.TypeAssert[levels.Event](value)
+		event, ok := reflect.TypeAssert[machine.Event](value)
 		if !ok {
 			t.Fatalf("%T is no event", prototype)
 		}
@@ -109,9 +110,9 @@ func TestEveryEventSurvivesTheLog(t *testing.T) {
 	}
 }
 
-// TestCodecKnowsEveryEvent compares the codec with the event types in the source of package levels.
+// TestCodecKnowsEveryEvent compares the codec with the event types in the source of package machine.
 func TestCodecKnowsEveryEvent(t *testing.T) {
-	paths, err := filepath.Glob("../../levels/*.go")
+	paths, err := filepath.Glob("../../levels/machine/*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +136,7 @@ func TestCodecKnowsEveryEvent(t *testing.T) {
 		}
 		declared++
 		if !slices.ContainsFunc(slices.Collect(maps.Values(c.types)), func(t reflect.Type) bool { return t.Name() == name.Name }) {
-			t.Errorf("the codec does not know levels.%s: add it to eventNames", name.Name)
+			t.Errorf("the codec does not know machine.%s: add it to eventNames", name.Name)
 		}
 	}
 	if declared != len(c.types) || declared == 0 {
@@ -146,17 +147,17 @@ func TestCodecKnowsEveryEvent(t *testing.T) {
 // TestCodecRejectsInvalidEvents checks that an event with a value without a JSON form is refused.
 func TestCodecRejectsInvalidEvents(t *testing.T) {
 	c := NewCodec()
-	for _, event := range []levels.Event{
-		levels.RetryRequested{},
-		levels.SkipRequested{Sequence: 99},
-		levels.Registered{Registration: levels.Registration{Component: "a", Position: levels.Position{Sequence: levels.Init, Level: 1000}}},
-		levels.Registered{Registration: levels.Registration{Component: "a"}},
+	for _, event := range []machine.Event{
+		machine.RetryRequested{},
+		machine.SkipRequested{Sequence: 99},
+		machine.Registered{Registration: levels.Registration{Component: "a", Position: levels.Position{Sequence: levels.Init, Level: 1000}}},
+		machine.Registered{Registration: levels.Registration{Component: "a"}},
 	} {
 		if _, err := c.Normal(event); !errors.Is(err, levels.ErrInvalid) {
 			t.Errorf("normal(%+v) = %v, want ErrInvalid", event, err)
 		}
 	}
-	same, err := c.Normal(levels.ClientVanished{Client: "a\xffb"})
+	same, err := c.Normal(machine.ClientVanished{Client: "a\xffb"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,17 +169,17 @@ func TestCodecRejectsInvalidEvents(t *testing.T) {
 
 // TestSavedMachineSurvivesJSON converts a saved machine to JSON and back.
 func TestSavedMachineSurvivesJSON(t *testing.T) {
-	snapshot := levels.New(levels.Options{Config: levels.DefaultConfig("n1"), FirstTag: 3, Qualified: true}).Save()
+	snapshot := machine.New(machine.Options{Config: machine.DefaultConfig("n1"), FirstTag: 3, Qualified: true}).Save()
 	body, err := json.Marshal(snapshot)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var back levels.Snapshot
+	var back machine.Snapshot
 	if err := json.Unmarshal(body, &back); err != nil {
 		t.Fatal(err)
 	}
-	machine, err := levels.Restore(levels.Config{}, back)
-	if err != nil || machine.Describe() == "" {
+	m, err := machine.Restore(machine.Config{}, back)
+	if err != nil || m.Describe() == "" {
 		t.Errorf("Restore = %v", err)
 	}
 }

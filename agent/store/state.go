@@ -6,6 +6,7 @@ import (
 
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // LoggedEvent is one event of the boot log.
@@ -14,7 +15,7 @@ type LoggedEvent struct {
 	Serial uint64
 	// Now is the time at which the machine received the event.
 	Now   levels.Instant
-	Event levels.Event
+	Event machine.Event
 }
 
 // BootState is the state in /run: the machine after the event Serial, and the later events.
@@ -23,7 +24,7 @@ type BootState struct {
 	Incarnation string
 	Serial      uint64
 	// Machine is nil if there is no snapshot.
-	Machine *levels.Snapshot
+	Machine *machine.Snapshot
 	Events  []LoggedEvent
 	// Torn means that the last record was incomplete, and is not among the events.
 	Torn bool

@@ -15,7 +15,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/linux/freespace"
 	"github.com/cssc-ha/cssc/internal/upgrade"
-	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Formats of the state files that this program reads and writes.
@@ -80,10 +80,10 @@ func isFull(dir string) bool {
 
 // snapshotRecord is the body of snapshot.json.
 type snapshotRecord struct {
-	Format      int              `json:"format"`
-	Incarnation string           `json:"incarnation"`
-	Serial      uint64           `json:"serial"`
-	Machine     *levels.Snapshot `json:"machine"`
+	Format      int               `json:"format"`
+	Incarnation string            `json:"incarnation"`
+	Serial      uint64            `json:"serial"`
+	Machine     *machine.Snapshot `json:"machine"`
 }
 
 // LoadBoot returns the saved state of this boot, or an empty one.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func testStore(tb testing.TB, dir string) *Store {
@@ -30,13 +31,13 @@ func testStore(tb testing.TB, dir string) *Store {
 func savedBoot(tb testing.TB, dir string) *BootState {
 	tb.Helper()
 	s := testStore(tb, dir)
-	machine := levels.New(levels.Options{Config: levels.DefaultConfig("n1"), FirstTag: 7, FirstRun: 1, Qualified: true})
-	snapshot := machine.Save()
+	m := machine.New(machine.Options{Config: machine.DefaultConfig("n1"), FirstTag: 7, FirstRun: 1, Qualified: true})
+	snapshot := m.Save()
 	if err := s.Snapshot(&BootState{Incarnation: "boot-1", Serial: 10, Machine: &snapshot}); err != nil {
 		tb.Fatal(err)
 	}
 	for serial := uint64(11); serial <= 13; serial++ {
-		event := levels.ClientVanished{Client: levels.ClientID(fmt.Sprintf(":1.%d", serial))}
+		event := machine.ClientVanished{Client: levels.ClientID(fmt.Sprintf(":1.%d", serial))}
 		if err := s.Append([]LoggedEvent{{Serial: serial, Now: levels.Instant(serial), Event: event}}); err != nil {
 			tb.Fatal(err)
 		}
@@ -347,9 +348,9 @@ func TestUnwritableDirectories(t *testing.T) {
 		}
 	}
 	s := testStore(t, dir)
-	snapshot := levels.New(levels.Options{Config: levels.DefaultConfig("n1")}).Save()
+	snapshot := machine.New(machine.Options{Config: machine.DefaultConfig("n1")}).Save()
 	for what, err := range map[string]error{
-		"boot snapshot": s.Snapshot(&BootState{Machine: &snapshot}), "boot log": s.Append([]LoggedEvent{{Event: levels.Ticked{}}}),
+		"boot snapshot": s.Snapshot(&BootState{Machine: &snapshot}), "boot log": s.Append([]LoggedEvent{{Event: machine.Ticked{}}}),
 		"durable state": s.SaveDurable(&DurableState{}), "standalone": s.SetStandalone(), "history": s.AppendHistory(HistoryEntry{}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), what) {

@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
+	levelsmachine "github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -74,7 +75,7 @@ func (n *node) startGuard(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	inactive := levels.SequenceTarget(levels.Position{Sequence: levels.Qualify, Level: levels.Last})
-	order := levels.StartUnits{Target: inactive, Units: []string{names.UnitOf(n.group, names.GuardUnit)}}
+	order := levelsmachine.StartUnits{Target: inactive, Units: []string{names.UnitOf(n.group, names.GuardUnit)}}
 	_, _ = n.driver.Start(ctx, order, func(levels.Member) {})
 }
 
@@ -94,7 +95,7 @@ func makeGroupDir(group, base string) error {
 func (g groupPorts) Remove(ctx context.Context, group string) error {
 	ctx, cancel := context.WithTimeout(ctx, levels.ReloadTimeout)
 	defer cancel()
-	if _, err := g.cluster.driver.Stop(ctx, levels.StopUnits{Units: []string{names.UnitOf(group, names.GuardUnit)}}); err != nil {
+	if _, err := g.cluster.driver.Stop(ctx, levelsmachine.StopUnits{Units: []string{names.UnitOf(group, names.GuardUnit)}}); err != nil {
 		return err
 	}
 

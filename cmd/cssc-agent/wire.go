@@ -36,6 +36,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/internal/witness/link"
 	"github.com/cssc-ha/cssc/levels"
+	levelsmachine "github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -315,7 +316,7 @@ type busAdapter struct {
 }
 
 // Publish publishes the status and the notices.
-func (b *busAdapter) Publish(status *levels.Status, notices []levels.Action) {
+func (b *busAdapter) Publish(status *levels.Status, notices []levelsmachine.Action) {
 	b.Server.Publish(status, notices)
 	b.endpointServer.ObserveGroup(status.Group, &status.View, notices)
 }

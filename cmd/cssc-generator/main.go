@@ -22,6 +22,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/move/oldunits"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -220,7 +221,7 @@ func configuration(root string, warn io.Writer) (loaded config.Config, valid boo
 	}
 	_, _ = fmt.Fprintln(warn, "cssc-generator: the configuration is not valid, so the default levels apply; check it with cssc verify")
 
-	return config.Config{Levels: levels.DefaultConfig(""), Services: config.SalvageServices(filepath.Join(root, names.ConfigDir))}, false
+	return config.Config{Levels: machine.DefaultConfig(""), Services: config.SalvageServices(filepath.Join(root, names.ConfigDir))}, false
 }
 
 func write(path, text string) error {

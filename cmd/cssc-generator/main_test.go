@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestRunSucceedsWithInvalidConfiguration covers valid, missing and invalid configurations, and wrong arguments.
@@ -175,7 +176,7 @@ func TestIneligibleNodeOnlyOrdersResources(t *testing.T) {
 	t.Parallel()
 	root, out := t.TempDir(), t.TempDir()
 	target := levels.RoleTarget(levels.RoleMaster, 0)
-	active := config.Config{Levels: levels.DefaultConfig("w")}
+	active := config.Config{Levels: machine.DefaultConfig("w")}
 	active.Levels.Eligible, active.Resources = false, []config.Resource{{Name: "vg", Target: target}, {Name: "data", Target: target}}
 	if err := store.New(store.Options{RunDir: filepath.Join(root, "run/cssc"), Incarnation: "boot"}).SaveConfig(active); err != nil {
 		t.Fatal(err)

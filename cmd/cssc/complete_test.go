@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestEveryArgumentHasCompletion checks that each argument and each value of a flag has a completion function, unless it is listed here
@@ -47,9 +48,9 @@ func TestEveryArgumentHasCompletion(t *testing.T) {
 // TestLevelsAreCompletedAsConfigured uses a node with three configured levels.
 func TestLevelsAreCompletedAsConfigured(t *testing.T) {
 	t.Parallel()
-	config := levels.DefaultConfig("n1")
+	config := machine.DefaultConfig("n1")
 	config.Sequences[levels.Init].LevelRange.Top, config.Sequences[levels.Promote].LevelRange.Top = 2, 3
-	config.Components = map[string]levels.ComponentConfig{
+	config.Components = map[string]machine.ComponentConfig{
 		"naming": {Required: []levels.Position{{Sequence: levels.Init}}}, "db": {},
 	}
 	for line, want := range map[string]string{
@@ -78,7 +79,7 @@ func TestLevelsAreCompletedAsConfigured(t *testing.T) {
 	} {
 		var out, complaints bytes.Buffer
 		sys := clitest.NewApp(&out, &complaints)
-		sys.Levels = func(string) levels.Config { return config }
+		sys.Levels = func(string) machine.Config { return config }
 		if code := run(append([]string{"__completeNoDesc"}, strings.Split(line, " ")...), sys); code != cli.OK {
 			t.Fatalf("%s: exit status %d: %s", line, code, complaints.String())
 		}

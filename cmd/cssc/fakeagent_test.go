@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // fakeAgent implements the server's backend with a scenario. It publishes every change. An operation runs
@@ -58,7 +59,7 @@ type fakeAgent struct {
 // step is a change of the status with its notices.
 type step struct {
 	change  func(*levels.Status)
-	notices []levels.Action
+	notices []machine.Action
 	end     func()
 }
 
@@ -75,7 +76,7 @@ func (f *fakeAgent) change(alter func(*levels.Status)) {
 	f.changeLocked(alter)
 }
 
-func (f *fakeAgent) changeLocked(alter func(*levels.Status), notices ...levels.Action) {
+func (f *fakeAgent) changeLocked(alter func(*levels.Status), notices ...machine.Action) {
 	alter(&f.status)
 	if f.server != nil {
 		f.server.Publish(f.snapshot(), notices)
@@ -139,7 +140,7 @@ func (f *fakeAgent) Unregister(context.Context, levels.ClientID, levels.Registra
 	return nil
 }
 
-func (f *fakeAgent) Done(_ context.Context, done levels.CallbackDone) error {
+func (f *fakeAgent) Done(_ context.Context, done machine.CallbackDone) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	index := slices.IndexFunc(f.status.Pending, func(open levels.InvocationView) bool { return open.Tag == done.Tag })
@@ -157,7 +158,7 @@ func (f *fakeAgent) Done(_ context.Context, done levels.CallbackDone) error {
 	return nil
 }
 
-func (f *fakeAgent) ReportHealth(context.Context, levels.ComponentHealth) error { return nil }
+func (f *fakeAgent) ReportHealth(context.Context, machine.ComponentHealth) error { return nil }
 
 func (f *fakeAgent) SubscribeCancellation(context.Context, levels.ClientID) error { return nil }
 
@@ -183,7 +184,7 @@ func (f *fakeAgent) invoke(component string, position levels.Position) error {
 		}
 		f.changeLocked(func(status *levels.Status) { status.Pending = append(status.Pending, call) })
 
-		return f.server.Invoke(levels.Invoke{
+		return f.server.Invoke(machine.Invoke{
 			Tag: call.Tag, Registration: known, Position: position, Noboot: call.Noboot, Failover: call.Failover, Info: call.Info,
 			Initial: call.Initial, Peer: call.Peer, CatchUp: call.CatchUp,
 		})
@@ -207,10 +208,10 @@ func (f *fakeAgent) cancel(sequence levels.Sequence) {
 			return open.Position.Sequence == sequence
 		})
 	})
-	f.server.NotifyCanceled(levels.NotifyCanceled{Clients: clients, Sequence: sequence, LastLevel: 3})
+	f.server.NotifyCanceled(machine.NotifyCanceled{Clients: clients, Sequence: sequence, LastLevel: 3})
 }
 
-func (f *fakeAgent) OperationOn(_ context.Context, node levels.NodeID, asked levels.OperationRequested) (levels.OperationID, []string, error) {
+func (f *fakeAgent) OperationOn(_ context.Context, node levels.NodeID, asked machine.OperationRequested) (levels.OperationID, []string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.refuse != nil {
@@ -242,7 +243,7 @@ func (f *fakeAgent) OperationOn(_ context.Context, node levels.NodeID, asked lev
 		By: asked.By, Reason: asked.Reason, Step: "begins", Started: cli.New().Boot(),
 	}
 	f.changeLocked(func(status *levels.Status) { status.Operations = append(status.Operations, operation) },
-		levels.ReportOperationStarted{Operation: operation})
+		machine.ReportOperationStarted{Operation: operation})
 	f.pending = f.stepsOf(operation)
 	if !f.stepped {
 		go f.runSteps()

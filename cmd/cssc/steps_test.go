@@ -6,6 +6,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // stepsOf returns the steps of an operation: two levels of shut with a failure that does not stop it, or one
@@ -43,19 +44,19 @@ func (f *fakeAgent) shutSteps(operation levels.OperationView) []step {
 			status.Run = shutRun(third,
 				levels.Participant{Kind: levels.KindCallback, Name: "naming", Position: third, Outcome: levels.OutcomeRunning, Started: clitest.InstantBefore(0)},
 				levels.Participant{Kind: levels.KindMember, Name: "db.service", Position: third, Outcome: levels.OutcomeRunning, Started: clitest.InstantBefore(0)})
-		}, notices: []levels.Action{levels.ReportSequenceStarted{Run: run, Sequence: levels.Shut, Term: 4, Cause: "operation"}}},
+		}, notices: []machine.Action{machine.ReportSequenceStarted{Run: run, Sequence: levels.Shut, Term: 4, Cause: "operation"}}},
 		{change: func(status *levels.Status) {
 			status.Run.Participants[0] = failed
 			status.Run.Participants[1].Outcome = levels.OutcomeDone
-		}, notices: []levels.Action{levels.ReportFailed{Run: run, Participant: failed, Policy: levels.PolicyContinue}}},
+		}, notices: []machine.Action{machine.ReportFailed{Run: run, Participant: failed, Policy: levels.PolicyContinue}}},
 		{change: func(status *levels.Status) {
 			status.Run = shutRun(last, levels.Participant{
 				Kind: levels.KindMember, Name: "naming.service", Position: last, Outcome: levels.OutcomeRunning, Started: clitest.InstantBefore(0),
 			})
-		}, notices: []levels.Action{levels.ReportLevelReached{Run: run, Position: third}}},
-		{change: func(status *levels.Status) { status.Run, status.State = nil, levels.StateLeaving }, notices: []levels.Action{
-			levels.ReportLevelReached{Run: run, Position: last},
-			levels.ReportSequenceFinished{Record: levels.RunRecord{
+		}, notices: []machine.Action{machine.ReportLevelReached{Run: run, Position: third}}},
+		{change: func(status *levels.Status) { status.Run, status.State = nil, levels.StateLeaving }, notices: []machine.Action{
+			machine.ReportLevelReached{Run: run, Position: last},
+			machine.ReportSequenceFinished{Record: levels.RunRecord{
 				Run: run, Sequence: levels.Shut, Term: 4, Cause: "operation", Outcome: "completed",
 				Started: clitest.InstantBefore(3 * time.Second), Ended: clitest.InstantBefore(0),
 			}},
@@ -166,5 +167,5 @@ func finish(operation levels.OperationView, result levels.OperationResult, text 
 				status.Operations[i] = operation
 			}
 		}
-	}, notices: []levels.Action{levels.ReportOperationFinished{Operation: operation}}}
+	}, notices: []machine.Action{machine.ReportOperationFinished{Operation: operation}}}
 }

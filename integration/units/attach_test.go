@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/lab"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -116,7 +117,7 @@ func TestAttachAndDetach(t *testing.T) {
 			if got := record(); got != "" {
 				t.Errorf("started without their level: %q", got)
 			}
-			n.start(t, levels.StartUnits{Target: initLevel(3)})
+			n.start(t, machine.StartUnits{Target: initLevel(3)})
 			if got := record(); got != "bus other plain" {
 				t.Errorf("started by the level: %q", got)
 			}
@@ -124,7 +125,7 @@ func TestAttachAndDetach(t *testing.T) {
 			// systemctl disable and reenable take the level away, and cssc attach repairs it.
 			for _, verb := range []string{"disable", "reenable"} {
 				n.Run(t, "systemctl", verb, "plain.service")
-				findings := units.Listed{}.CheckGraph(n.Root(), units.LevelRangesOf(levels.DefaultConfig("")))
+				findings := units.Listed{}.CheckGraph(n.Root(), units.LevelRangesOf(machine.DefaultConfig("")))
 				disabled := slices.ContainsFunc(findings, func(f units.Finding) bool {
 					return f.Unit == "plain.service" && strings.Contains(f.Text, "run: cssc attach plain.service --init 3")
 				})

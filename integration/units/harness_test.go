@@ -15,6 +15,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/lab"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -104,7 +105,7 @@ func runUntilCleanup(t *testing.T, run func(context.Context) error) {
 
 // start starts a target and returns its members by unit. Each must have been reported early, once, and as in
 // the result.
-func (n *unitsNode) start(t *testing.T, action levels.StartUnits) map[string]levels.Member {
+func (n *unitsNode) start(t *testing.T, action machine.StartUnits) map[string]levels.Member {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), unitsLimit)
 	defer cancel()
@@ -120,7 +121,7 @@ func (n *unitsNode) start(t *testing.T, action levels.StartUnits) map[string]lev
 	return byUnit(members)
 }
 
-func (n *unitsNode) stop(t *testing.T, action levels.StopUnits) map[string]levels.Member {
+func (n *unitsNode) stop(t *testing.T, action machine.StopUnits) map[string]levels.Member {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), unitsLimit)
 	defer cancel()

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/integration/lab"
-	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -40,7 +40,7 @@ func TestVerifyFindsTheMountsThatSystemdStarts(t *testing.T) {
 			}
 			n := newUnitsNode(t, suite, files)
 			n.boot(t)
-			findings := fmt.Sprint(units.Listed{}.CheckGraph(n.Root(), units.LevelRangesOf(levels.DefaultConfig("n1"))))
+			findings := fmt.Sprint(units.Listed{}.CheckGraph(n.Root(), units.LevelRangesOf(machine.DefaultConfig("n1"))))
 			for name := range needy {
 				starts := strings.Contains(n.show(t, name, "Requires")+" "+n.show(t, name, "Wants"), "-d.mount")
 				if found := strings.Contains(findings, " "+name+" starts it by "); found != starts {

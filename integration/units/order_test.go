@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/lab"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -63,7 +64,7 @@ func TestSystemdAloneStopsInReverse(t *testing.T) {
 func (n *unitsNode) startAll(t *testing.T, targets []levels.Target) {
 	t.Helper()
 	for _, target := range targets {
-		n.start(t, levels.StartUnits{Target: target})
+		n.start(t, machine.StartUnits{Target: target})
 	}
 }
 
@@ -118,12 +119,12 @@ func TestContradictingOrderIsReportedAndDropped(t *testing.T) {
 			n := newUnitsNode(t, suite, files)
 			n.boot(t)
 			for _, level := range []levels.Level{2, 5, 7} {
-				n.start(t, levels.StartUnits{Target: initLevel(level)})
+				n.start(t, machine.StartUnits{Target: initLevel(level)})
 			}
 			if got := n.ReadFile(t, "/proc/1/root/run/systemd/generator/cssc-init-2.target") + n.Run(t, "cat", "/run/systemd/generator/cssc-init-2.target"); !strings.Contains(got, "WARNING") {
 				t.Errorf("cssc-init-2.target has no warning: %s", got)
 			}
-			findings := units.Listed{}.CheckGraph(n.Root(), units.LevelRangesOf(levels.DefaultConfig("")))
+			findings := units.Listed{}.CheckGraph(n.Root(), units.LevelRangesOf(machine.DefaultConfig("")))
 			if len(findings) == 0 || findings[0].Kind != units.FindingCycle || !strings.Contains(findings[0].Text, "between.service") {
 				t.Errorf("findings: got %v, want a cycle through between.service first", findings)
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/lab"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -229,7 +230,7 @@ func (r unitsRow) unitFiles(level levels.Level) map[string]string {
 
 func (r unitsRow) run(t *testing.T, n *unitsNode, level levels.Level) {
 	t.Helper()
-	action := levels.StartUnits{Target: initLevel(level)}
+	action := machine.StartUnits{Target: initLevel(level)}
 	began := time.Now()
 	r.compare(t, level, n.start(t, action), r.want)
 	if took := time.Since(began); took < r.atLeast {
@@ -241,7 +242,7 @@ func (r unitsRow) run(t *testing.T, n *unitsNode, level levels.Level) {
 	if r.again != nil {
 		r.compare(t, level, n.start(t, action), r.again)
 	}
-	for _, member := range n.stop(t, levels.StopUnits{Target: action.Target}) {
+	for _, member := range n.stop(t, machine.StopUnits{Target: action.Target}) {
 		if member.Outcome != levels.OutcomeDone && member.Outcome != levels.OutcomeAlready {
 			t.Errorf("stop: got %+v, want done or already", member)
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/lab"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -42,7 +43,7 @@ type started struct {
 }
 
 // startSlowly starts a target and returns when the unit is activating.
-func (n *unitsNode) startSlowly(t *testing.T, action levels.StartUnits, unit string) <-chan started {
+func (n *unitsNode) startSlowly(t *testing.T, action machine.StartUnits, unit string) <-chan started {
 	t.Helper()
 	done := make(chan started, 1)
 	ctx, cancel := context.WithTimeout(context.Background(), unitsLimit)
@@ -115,7 +116,7 @@ func TestTaskSurvivesSystemdRestart(t *testing.T) {
 			n.boot(t)
 			for i, event := range events {
 				number := strconv.Itoa(i)
-				done := n.startSlowly(t, levels.StartUnits{Target: initLevel(levels.Level(i))}, "slow"+number+".service")
+				done := n.startSlowly(t, machine.StartUnits{Target: initLevel(levels.Level(i))}, "slow"+number+".service")
 				n.Run(t, event...)
 				n.WriteFile(t, "/run/go", "")
 				members := await(t, done)
@@ -156,8 +157,8 @@ func TestResumeStartsNothingTwice(t *testing.T) {
 			n.boot(t)
 			for _, target := range []levels.Target{lasting, momentary} {
 				n.Run(t, "rm", "-f", "/var/record", "/run/go")
-				n.stop(t, levels.StopUnits{Target: target})
-				action := levels.StartUnits{Target: target, Resume: true, Since: bootTime(t)}
+				n.stop(t, machine.StopUnits{Target: target})
+				action := machine.StartUnits{Target: target, Resume: true, Since: bootTime(t)}
 				// Killed before the request: resume sends it.
 				first := n.startSlowly(t, action, "slow.service")
 				// Killed during the job: resume waits for it.
@@ -181,7 +182,7 @@ func TestResumeStartsNothingTwice(t *testing.T) {
 					t.Errorf("%v: starts: got %q, want each once", target, got)
 				}
 				// A later request starts the member again.
-				n.start(t, levels.StartUnits{Target: target, Resume: true, Since: bootTime(t)})
+				n.start(t, machine.StartUnits{Target: target, Resume: true, Since: bootTime(t)})
 				if got := n.record(t); strings.Count(got, "gone.service") != 2 {
 					t.Errorf("%v: starts after a new order: got %q, want gone.service twice", target, got)
 				}
@@ -216,13 +217,13 @@ func TestRetryAndSyncStartOnlyTheUnitsNamed(t *testing.T) {
 			files[units.TargetUnit(target)+".requires/need.service"] = "-> ../need.service"
 			n := newUnitsNode(t, suite, files)
 			n.boot(t)
-			members := n.start(t, levels.StartUnits{Target: target})
+			members := n.start(t, machine.StartUnits{Target: target})
 			wantOutcome(t, members, "need.service", levels.OutcomeFailed, "exit status 1")
 			if lost, err := n.driver.Lost(t.Context(), []levels.Target{target}); err != nil || len(lost) != 1 {
 				t.Errorf("lost after a required member failed: got %v, %v, want %v", lost, err, target)
 			}
 			n.WriteFile(t, "/run/go", "")
-			members = n.start(t, levels.StartUnits{Target: target, Units: []string{"need.service"}})
+			members = n.start(t, machine.StartUnits{Target: target, Units: []string{"need.service"}})
 			wantOutcome(t, members, "need.service", levels.OutcomeDone, "")
 			if got := n.show(t, units.TargetUnit(target), "ActiveState"); got != "active" || len(members) != 1 {
 				t.Errorf("after the retry: target is %s, members %v, want active and only need.service", got, members)
@@ -260,13 +261,13 @@ func TestStopModes(t *testing.T) {
 			for _, role := range []levels.Role{levels.RoleMaster, levels.RoleVice} { // as the agent does before it starts units of a role
 				n.WriteFile(t, "/run/cssc/role/"+role.String(), "")
 			}
-			n.start(t, levels.StartUnits{Target: vice})
+			n.start(t, machine.StartUnits{Target: vice})
 			pid := n.show(t, "both.service", "MainPID")
-			members := n.start(t, levels.StartUnits{Target: master})
+			members := n.start(t, machine.StartUnits{Target: master})
 			wantOutcome(t, members, "both.service", levels.OutcomeAlready, "")
 
 			// A member reaches its timeout, and the rest of the level stays.
-			members = n.stop(t, levels.StopUnits{Target: master, Units: []string{"hang2.service"}, Kill: true})
+			members = n.stop(t, machine.StopUnits{Target: master, Units: []string{"hang2.service"}, Kill: true})
 			wantOutcome(t, members, "hang2.service", levels.OutcomeDone, "")
 			if got := n.show(t, units.TargetUnit(master), "ActiveState"); got != "active" || len(members) != 1 {
 				t.Errorf("stop of one unit: target is %s, members %v, want active and only hang2.service", got, members)
@@ -278,11 +279,11 @@ func TestStopModes(t *testing.T) {
 			defer cancel()
 			done := make(chan started, 1)
 			go func() {
-				members, err := n.driver.Stop(ctx, levels.StopUnits{Target: master, Keep: []levels.Target{vice}})
+				members, err := n.driver.Stop(ctx, machine.StopUnits{Target: master, Keep: []levels.Target{vice}})
 				done <- started{byUnit(members), err}
 			}()
 			eventually(t, "hang.service hangs", func() bool { return n.show(t, "hang.service", "ActiveState") == "deactivating" })
-			n.stop(t, levels.StopUnits{Target: master, Units: []string{"hang.service"}, Kill: true})
+			n.stop(t, machine.StopUnits{Target: master, Units: []string{"hang.service"}, Kill: true})
 			members = await(t, done)
 			wantOutcome(t, members, "slow.service", levels.OutcomeDone, "")
 			wantOutcome(t, members, "hang.service", levels.OutcomeDone, "")
@@ -312,7 +313,7 @@ func TestLostTargetIsDetected(t *testing.T) {
 			files[link] = to
 			n := newUnitsNode(t, suite, files)
 			n.boot(t)
-			n.start(t, levels.StartUnits{Target: initLevel(0)})
+			n.start(t, machine.StartUnits{Target: initLevel(0)})
 			expected := []levels.Target{initLevel(0), initLevel(0)}
 			if lost, err := n.driver.Lost(t.Context(), expected); err != nil || len(lost) != 0 {
 				t.Fatalf("lost at first: got %v, %v, want none", lost, err)
@@ -360,10 +361,10 @@ func TestStartNeverCancelsAShutdown(t *testing.T) {
 			files[link] = to
 			n := newUnitsNode(t, suite, files)
 			n.boot(t)
-			n.start(t, levels.StartUnits{Target: initLevel(0)})
+			n.start(t, machine.StartUnits{Target: initLevel(0)})
 			n.Run(t, "systemctl", "start", "hold.service")
 			n.Run(t, "systemctl", "stop", "--no-block", "a.service")
-			wantOutcome(t, n.start(t, levels.StartUnits{Target: initLevel(0)}), "a.service", levels.OutcomeDone, "")
+			wantOutcome(t, n.start(t, machine.StartUnits{Target: initLevel(0)}), "a.service", levels.OutcomeDone, "")
 
 			n.Run(t, "systemctl", "start", "--no-block", "poweroff.target")
 			eventually(t, "the node shuts down", func() bool {
@@ -373,7 +374,7 @@ func TestStartNeverCancelsAShutdown(t *testing.T) {
 			})
 			ctx, cancel := context.WithTimeout(t.Context(), unitsLimit)
 			defer cancel()
-			_, err := n.driver.Start(ctx, levels.StartUnits{Target: initLevel(0)}, nil)
+			_, err := n.driver.Start(ctx, machine.StartUnits{Target: initLevel(0)}, nil)
 			if err == nil || !strings.Contains(err.Error(), "shutting down") {
 				t.Errorf("start during a shutdown: got %v, want a refusal that says why", err)
 			}
@@ -392,7 +393,7 @@ func TestStartWithoutBusFails(t *testing.T) {
 	runUntilCleanup(t, driver.Run)
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
-	_, err := driver.Start(ctx, levels.StartUnits{Target: initLevel(0)}, nil)
+	_, err := driver.Start(ctx, machine.StartUnits{Target: initLevel(0)}, nil)
 	if !errors.Is(err, units.ErrNoBus) || !strings.Contains(err.Error(), "start cssc-init-0.target") || !strings.Contains(err.Error(), "no such file") {
 		t.Fatalf("start: got %v, want ErrNoBus with operation and cause", err)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Units controls the units of systemd. All methods are safe for concurrent use and return when ctx ends. It is implemented by
@@ -14,11 +15,11 @@ type Units interface {
 	// Members returns the units that each target of a level wants, without empty targets.
 	Members(ctx context.Context) (map[levels.Target][]string, error)
 	// Start starts units and returns when each of them is active or has failed. It calls report for each member.
-	Start(ctx context.Context, action levels.StartUnits, report func(levels.Member)) ([]levels.Member, error)
+	Start(ctx context.Context, action machine.StartUnits, report func(levels.Member)) ([]levels.Member, error)
 	// Stop stops units, and what they have started as a socket, a timer or a path. It returns when all are inactive.
-	Stop(ctx context.Context, action levels.StopUnits) ([]levels.Member, error)
+	Stop(ctx context.Context, action machine.StopUnits) ([]levels.Member, error)
 	Restart(ctx context.Context, unit string) error
-	WatchProgress(id levels.TaskID, report func(levels.TaskProgressed)) (end func())
+	WatchProgress(id levels.TaskID, report func(machine.TaskProgressed)) (end func())
 	// Unstartable returns those of the units that systemd cannot start, with the reason and what to do.
 	Unstartable(ctx context.Context, units []string) (map[string]string, error)
 	// TypedUnstartable returns the result of Unstartable as one problem for each unit.

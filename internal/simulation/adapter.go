@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
+	levelsmachine "github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -49,10 +50,12 @@ func (p *process) registerAdapter() bool {
 	return err == nil
 }
 
-func (p *process) invokeAdapter(call levels.Invoke) {
+func (p *process) invokeAdapter(call levelsmachine.Invoke) {
 	p.world.spawn(func() {
 		if p.world.sleep(p.life, jobTime+p.skew) {
-			p.world.unlocked(func() { _ = p.agent.Done(p.life, levels.CallbackDone{Tag: call.Tag, Client: adapterClient, OK: true}) })
+			p.world.unlocked(func() {
+				_ = p.agent.Done(p.life, levelsmachine.CallbackDone{Tag: call.Tag, Client: adapterClient, OK: true})
+			})
 		}
 	})
 }

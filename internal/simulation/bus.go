@@ -5,15 +5,16 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	levelsmachine "github.com/cssc-ha/cssc/levels/machine"
 )
 
 // busPort is the system bus. Its clients are the adapter and the programs.
 type busPort struct{ p *process }
 
 // NotifyCanceled does nothing: a client finishes each call that it has received.
-func (busPort) NotifyCanceled(levels.NotifyCanceled) {}
+func (busPort) NotifyCanceled(levelsmachine.NotifyCanceled) {}
 
-func (b busPort) Publish(status *levels.Status, _ []levels.Action) {
+func (b busPort) Publish(status *levels.Status, _ []levelsmachine.Action) {
 	b.p.world.locked(func() {
 		for _, d := range levels.ChangedDecisions(b.p.decisions, status.Decisions) {
 			b.p.world.countRule(d.Rule)
@@ -22,7 +23,7 @@ func (b busPort) Publish(status *levels.Status, _ []levels.Action) {
 	})
 }
 
-func (b busPort) Invoke(call levels.Invoke) error {
+func (b busPort) Invoke(call levelsmachine.Invoke) error {
 	return b.p.do(func() error {
 		if call.Registration.Client == adapterClient {
 			b.p.invokeAdapter(call)

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
+	levelsmachine "github.com/cssc-ha/cssc/levels/machine"
 )
 
 // commands returns what each command of a history does. It makes the calls that cssc(1) makes, without that program's own checks.
@@ -51,7 +52,7 @@ func (s shell) subject() *machine {
 }
 
 // operate requests an operation and waits for its end. The error of one that has begun is errFailed.
-func (s shell) operate(ctx context.Context, node levels.NodeID, request levels.OperationRequested) error {
+func (s shell) operate(ctx context.Context, node levels.NodeID, request levelsmachine.OperationRequested) error {
 	request.By, request.Force = requester, request.Force || s.step.Has("force")
 	var id levels.OperationID
 	s.order.isInTransit = true
@@ -95,7 +96,7 @@ func (s shell) switchover(ctx context.Context) error {
 
 	j := &s.world.judge
 	isOwed := j.mustSwitchOver(s.step) && j.reference().Lists(s.process.name)
-	err := s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: s.named("to")})
+	err := s.operate(ctx, "", levelsmachine.OperationRequested{Kind: levels.OperationSwitchover, To: s.named("to")})
 	if err != nil && isOwed && j.mustSwitchOver(s.step) {
 		j.fail(InvariantObeyed, "refused:switchover", s.process.machine, "does not switch over in a cluster without faults or files: %v", err)
 	}
@@ -105,7 +106,7 @@ func (s shell) switchover(ctx context.Context) error {
 
 // rollingReboot with a unit may leave any node locked.
 func (s shell) rollingReboot(ctx context.Context) error {
-	request := levels.OperationRequested{Kind: levels.OperationRollingReboot, Mode: levels.ModeReboot, Cancels: s.step.Has("cancel")}
+	request := levelsmachine.OperationRequested{Kind: levels.OperationRollingReboot, Mode: levels.ModeReboot, Cancels: s.step.Has("cancel")}
 	s.dismissAll()
 	if name := s.step.Option("run"); name != "" {
 		request.Unit = unitOf(name)
@@ -132,7 +133,7 @@ func (s shell) lock(ctx context.Context) error {
 	orders.lockCommands++
 	orders.locksOpen++
 	number, isAlone := orders.lockCommands, orders.locksOpen == 1
-	err := s.operate(ctx, m.id(), levels.OperationRequested{Kind: kind})
+	err := s.operate(ctx, m.id(), levelsmachine.OperationRequested{Kind: kind})
 	switch orders.locksOpen--; {
 	case orders.lockCommands != number || !isAlone:
 		orders.lock = lockUnknown
@@ -148,7 +149,7 @@ func (s shell) lock(ctx context.Context) error {
 }
 
 func (s shell) shutdown(ctx context.Context) error {
-	request := levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot}
+	request := levelsmachine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeReboot}
 	for _, mode := range []levels.Mode{levels.ModePoweroff, levels.ModeNoboot} {
 		if s.step.Has(mode.String()) {
 			request.Mode = mode
@@ -178,10 +179,10 @@ func (s shell) shutdown(ctx context.Context) error {
 
 func (s shell) start(ctx context.Context) error {
 	if s.step.Has("all") { // the operator still starts each node at the end, because this one may not reach all
-		return s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationStart, IsOfAll: true})
+		return s.operate(ctx, "", levelsmachine.OperationRequested{Kind: levels.OperationStart, IsOfAll: true})
 	}
 	err := s.call(func() error {
-		_, _, err := s.process.agent.Operation(ctx, levels.OperationRequested{Kind: levels.OperationStart, By: requester})
+		_, _, err := s.process.agent.Operation(ctx, levelsmachine.OperationRequested{Kind: levels.OperationStart, By: requester})
 
 		return err
 	})

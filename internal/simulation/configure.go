@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
+	levelsmachine "github.com/cssc-ha/cssc/levels/machine"
 )
 
 var errNoFile = fmt.Errorf("%w: the node has no cssc.toml", levels.ErrInvalid)
@@ -151,7 +152,7 @@ func (s shell) join(ctx context.Context) error {
 	mustLeave := m.settings() == nil || s.step.Has("force")
 	if mustLeave {
 		s.nodes[m.index].shutdowns = append(s.nodes[m.index].shutdowns, s.order)
-		_ = s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot}) // it may be down
+		_ = s.operate(ctx, "", levelsmachine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot}) // it may be down
 	}
 	if s.step.Has("force") {
 		if err := s.voterForget(ctx); err != nil && m.settings() != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
+	levelsmachine "github.com/cssc-ha/cssc/levels/machine"
 )
 
 // The times of cssc migrate.
@@ -346,7 +347,7 @@ func (m *move) switchTo(node levels.NodeID) error {
 	m.dismissAll()
 
 	return m.ask(func(ctx context.Context, s shell) error {
-		return s.operate(ctx, "", levels.OperationRequested{Kind: levels.OperationSwitchover, To: node})
+		return s.operate(ctx, "", levelsmachine.OperationRequested{Kind: levels.OperationSwitchover, To: node})
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
+	levelsmachine "github.com/cssc-ha/cssc/levels/machine"
 )
 
 // The faults of a program. They concern the call that makes it primary, or the call that ends that.
@@ -45,7 +46,7 @@ type program struct {
 
 // call is an invocation with its result.
 type call struct {
-	levels.Invoke
+	levelsmachine.Invoke
 
 	// finishedAt is 0 while the call is open, acceptedAt unless the agent has accepted its answer.
 	receivedAt, finishedAt, acceptedAt time.Duration
@@ -178,7 +179,7 @@ func (g *program) finishRegistration() {
 	}
 }
 
-func (g *program) receive(invoke levels.Invoke) {
+func (g *program) receive(invoke levelsmachine.Invoke) {
 	if slices.ContainsFunc(g.calls, func(c *call) bool { return c.Tag == invoke.Tag }) {
 		return
 	}
@@ -234,7 +235,7 @@ func (c *call) leadsToMaster() bool {
 }
 
 func (g *program) answer(c *call) {
-	done := levels.CallbackDone{Tag: c.Tag, Client: g.client, OK: c.isOK}
+	done := levelsmachine.CallbackDone{Tag: c.Tag, Client: g.client, OK: c.isOK}
 	g.unit.system.send(func(p *process) {
 		err := p.agent.Done(p.life, done)
 		_ = p.do(func() error { // the next agent gets the answer again

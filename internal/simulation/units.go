@@ -10,6 +10,7 @@ import (
 	texts "github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	levelsmachine "github.com/cssc-ha/cssc/levels/machine"
 )
 
 // unitsPort stands for units.Driver, and reports the outcomes that it would.
@@ -44,7 +45,7 @@ type job func() levels.Member
 
 // runJobs waits for a job on each of the named units, or else on each member of the target.
 func (f unitsPort) runJobs(
-	ctx context.Context, task levels.Task, newJob func(*unit) job, report func(levels.Member),
+	ctx context.Context, task levelsmachine.Task, newJob func(*unit) job, report func(levels.Member),
 ) ([]levels.Member, error) {
 	if err := f.p.enter(); err != nil {
 		return nil, err
@@ -107,13 +108,13 @@ func (u *unit) result(outcome levels.Outcome, reason string) levels.Member {
 	return levels.Member{Unit: u.name, Outcome: outcome, Reason: reason}
 }
 
-func (f unitsPort) Start(ctx context.Context, action levels.StartUnits, report func(levels.Member)) ([]levels.Member, error) {
-	task := levels.Task{ID: action.Task, Target: action.Target, Units: action.Units}
+func (f unitsPort) Start(ctx context.Context, action levelsmachine.StartUnits, report func(levels.Member)) ([]levels.Member, error) {
+	task := levelsmachine.Task{ID: action.Task, Target: action.Target, Units: action.Units}
 
 	return f.runJobs(ctx, task, func(u *unit) job { return u.startJob(action) }, report)
 }
 
-func (u *unit) startJob(action levels.StartUnits) job {
+func (u *unit) startJob(action levelsmachine.StartUnits) job {
 	hasBegun, stops := false, u.stops
 
 	return func() levels.Member {
@@ -149,13 +150,13 @@ func (u *unit) startJob(action levels.StartUnits) job {
 	}
 }
 
-func (f unitsPort) Stop(ctx context.Context, action levels.StopUnits) ([]levels.Member, error) {
-	task := levels.Task{ID: action.Task, Target: action.Target, Units: action.Units}
+func (f unitsPort) Stop(ctx context.Context, action levelsmachine.StopUnits) ([]levels.Member, error) {
+	task := levelsmachine.Task{ID: action.Task, Target: action.Target, Units: action.Units}
 
 	return f.runJobs(ctx, task, func(u *unit) job { return u.stopJob(action) }, func(levels.Member) {})
 }
 
-func (u *unit) stopJob(action levels.StopUnits) job {
+func (u *unit) stopJob(action levelsmachine.StopUnits) job {
 	isWanted := func(target levels.Target) bool { return slices.Contains(u.system.systemd.members[target], u.name) }
 	switch u.checkOwner(); {
 	case action.Overdue > 0 && u.survivesKill():
@@ -202,11 +203,11 @@ func (u *unit) survivor() levels.Member {
 }
 
 // WatchProgress reports each second the units of the task that start or stop.
-func (f unitsPort) WatchProgress(id levels.TaskID, report func(levels.TaskProgressed)) (end func()) {
+func (f unitsPort) WatchProgress(id levels.TaskID, report func(levelsmachine.TaskProgressed)) (end func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
 		for ctx.Err() == nil {
-			progress := levels.TaskProgressed{Task: id}
+			progress := levelsmachine.TaskProgressed{Task: id}
 			if f.p.do(func() error {
 				err := f.p.sleep(ctx, time.Second)
 				for _, name := range f.p.taskUnits[id] {

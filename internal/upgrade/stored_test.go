@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
@@ -206,7 +207,7 @@ func checkConfiguration(t *testing.T, n *node) {
 	if c.Hash != n.reported.ConfigHash || len(c.Nodes) != 3 || c.Mastership.Lease != 4*time.Second || c.Levels.Components["db"].Timeout != 17*time.Second {
 		t.Errorf("%s has the configuration %+v; want its settings, and the hash %s", n.name, c, n.reported.ConfigHash)
 	}
-	if _, hasFile := c.CompatFiles["compat.toml"]; hasFile != n.since("0.4") || hasFile && c.Levels.OnMemberFailure[levels.RoleVice] != levels.FailureReport {
+	if _, hasFile := c.CompatFiles["compat.toml"]; hasFile != n.since("0.4") || hasFile && c.Levels.OnMemberFailure[levels.RoleVice] != machine.FailureReport {
 		t.Errorf("%s has on_member_failure %v; want the setting of compat.toml, which the sets have since 0.4", n.name, c.Levels.OnMemberFailure)
 	}
 	if keys := must(keyring.Parse(string(n.read(t, "etc/cssc/keyring"))))(t); len(keys) != 1 {
@@ -273,10 +274,10 @@ func TestBootLogOfTheLastReleaseReplays(t *testing.T) {
 		if boot.Machine == nil || len(boot.Events) == 0 {
 			t.Fatalf("%s has no snapshot with later events", n.name)
 		}
-		machine := must(levels.Restore(c.Levels, *boot.Machine))(t)
+		m := must(machine.Restore(c.Levels, *boot.Machine))(t)
 		for _, event := range boot.Events {
-			machine.Step(event.Now, event.Event)
-			if err := machine.Check(); err != nil {
+			m.Step(event.Now, event.Event)
+			if err := m.Check(); err != nil {
 				t.Fatalf("%s, event %d: %v", n.name, event.Serial, err)
 			}
 		}
@@ -285,7 +286,7 @@ func TestBootLogOfTheLastReleaseReplays(t *testing.T) {
 			Term             uint64
 			Qualified, Ready bool
 		}
-		got, want := decode[state](t, must(json.Marshal(machine.View()))(t)), decode[state](t, n.read(t, "reported/status.json"))
+		got, want := decode[state](t, must(json.Marshal(m.View()))(t)), decode[state](t, n.read(t, "reported/status.json"))
 		if got != want {
 			t.Errorf("%s resumes as %+v, want %+v", n.name, got, want)
 		}

@@ -1,6 +1,9 @@
 package clusterops
 
-import "github.com/cssc-ha/cssc/levels"
+import (
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
+)
 
 //sumtype:decl
 
@@ -21,14 +24,14 @@ type (
 	// AcquirePermit asks the owner to write the permit into the agreed state, and then to begin or reject the operation.
 	AcquirePermit struct {
 		RequestID RequestID
-		Request   levels.OperationRequested
+		Request   machine.OperationRequested
 	}
 
 	// StartItem begins an operation on a node, which may be this one. ItemReplied answers it.
 	StartItem struct {
 		ID      ItemRequestID
 		Node    levels.NodeID
-		Request levels.OperationRequested
+		Request machine.OperationRequested
 	}
 	// RunUnit starts a oneshot service on a node, once for each Key. ItemReplied and then ItemEnded answer it. With HasBegun it only follows
 	// the unit, because a run that has failed leaves no trace of its key.

@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // The reasons for which a node is left out.
@@ -258,7 +259,7 @@ func (m *Machine) unmetPrecondition(item *PlanItem, node Node) string {
 
 // startItem sends the StartItem of an item.
 func (m *Machine) startItem(item *PlanItem, node Node) {
-	r := levels.OperationRequested{
+	r := machine.OperationRequested{
 		Kind: levels.OperationShutdown, Mode: m.plan.Mode, KeepVoting: item.KeepVoting,
 		By: m.plan.By, Reason: levels.ClusterReason(m.plan.Kind, m.plan.Reason),
 	}

@@ -1,6 +1,9 @@
 package clusterops
 
-import "github.com/cssc-ha/cssc/levels"
+import (
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
+)
 
 //sumtype:decl
 
@@ -26,7 +29,7 @@ type (
 	// RejectOperation or AcquirePermit answers it with the same RequestID.
 	OperationRequested struct {
 		RequestID RequestID
-		Request   levels.OperationRequested
+		Request   machine.OperationRequested
 		// Coordinator is the node that runs the cluster-wide operation to which the request belongs.
 		// It is empty for every other request.
 		Coordinator levels.NodeID
@@ -44,7 +47,7 @@ type (
 	// ClusterOperationRequested asks for a cluster-wide operation under the given number. Result.Err
 	// rejects it. With DryRun, Result.Plan describes it and nothing begins.
 	ClusterOperationRequested struct {
-		Request levels.OperationRequested
+		Request machine.OperationRequested
 		Number  levels.OperationID
 		// Survey belongs to a rolling reboot, and can be nil.
 		Survey *Survey

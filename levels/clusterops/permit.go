@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // handleOperationRequest begins an operation that needs no permit, and requests a permit for every
@@ -43,7 +44,7 @@ func (m *Machine) isRolling() bool {
 }
 
 // permitExemption explains why an operation needs no permit. It is empty if it needs one.
-func permitExemption(r levels.OperationRequested) string {
+func permitExemption(r machine.OperationRequested) string {
 	switch {
 	case r.Kind != levels.OperationShutdown:
 		return ""

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Plan is a cluster-wide operation: its items, their order and their progress. The coordinator
@@ -147,7 +148,7 @@ func (p *Plan) group() (from, to int) {
 }
 
 // isUrgent reports whether a request is a forced shutdown of all nodes. Nothing refuses that, because the power may be about to fail.
-func isUrgent(r levels.OperationRequested) bool {
+func isUrgent(r machine.OperationRequested) bool {
 	return r.Force && r.Kind == levels.OperationClusterShutdown
 }
 
@@ -182,7 +183,7 @@ func (m *Machine) begin(plan *Plan) {
 }
 
 // newPlan checks the preconditions of a cluster-wide operation and returns its plan.
-func (m *Machine) newPlan(r levels.OperationRequested, survey *Survey) (*Plan, error) {
+func (m *Machine) newPlan(r machine.OperationRequested, survey *Survey) (*Plan, error) {
 	switch {
 	case !r.Kind.OfCluster():
 		return nil, fmt.Errorf("%w: it is not a cluster-wide operation", levels.ErrInvalid)

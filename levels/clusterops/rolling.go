@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Survey is what the nodes have answered before a rolling reboot.
@@ -147,7 +148,7 @@ func (m *Machine) handleReturn(ev ReturnReplied) {
 }
 
 // cancelRolling applies OperationRequested.Cancels.
-func (m *Machine) cancelRolling(r levels.OperationRequested) {
+func (m *Machine) cancelRolling(r machine.OperationRequested) {
 	switch {
 	case m.plan == nil || m.plan.Kind != levels.OperationRollingReboot:
 		m.result.Err = fmt.Errorf("%v: %w: none is in progress", levels.OperationRollingReboot, levels.ErrRefused)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cssc-ha/cssc/integration/scenario"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestScenarios runs the cases of testdata/scenarios against the machine of one node. The output shows
@@ -251,8 +252,8 @@ func (s *scenarioRunner) change(node *Node, plain []string, named map[string]str
 	}
 }
 
-func (s *scenarioRunner) request(kind string, plain []string, named map[string]string) levels.OperationRequested {
-	r := levels.OperationRequested{
+func (s *scenarioRunner) request(kind string, plain []string, named map[string]string) machine.OperationRequested {
+	r := machine.OperationRequested{
 		By: "uid 0", Reason: named["reason"], Force: slices.Contains(plain, "force"), Unit: named["run"],
 		Cancels: slices.Contains(plain, "cancel"),
 		DryRun:  slices.Contains(plain, "dry-run"), CallbacksOnly: slices.Contains(plain, "callbacks-only"),

@@ -20,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -48,7 +49,7 @@ type Core struct {
 	Peers     *peer.Client
 
 	// Levels may be asked, but only the loop steps it with an event that changes it. View is its state after the last batch.
-	Levels *levels.Machine
+	Levels *machine.Machine
 	View   *levels.View
 	// Queue holds the events of the next batch.
 	Queue   []Request

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -33,7 +34,7 @@ type State struct {
 	problems    *problems.Registry
 	tasks       *tasks.Runner
 	incarnation string
-	machine     *levels.Machine
+	machine     *machine.Machine
 
 	// durable is the state that survives a boot; unsaved reports that the disk holds an older one, runUnsaved that it
 	// lacks only the number of a run that ended in this batch.
@@ -71,14 +72,14 @@ func (d *State) Durable() store.DurableState { return d.durable }
 
 // Append writes a batch to the boot log before its actions start. If that fails, requests are refused with the
 // returned error; observations are stepped anyway, since they have happened.
-func (d *State) Append(now levels.Instant, batch []levels.Event) error {
+func (d *State) Append(now levels.Instant, batch []machine.Event) error {
 	if len(batch) == 0 {
 		return nil
 	}
 	events := make([]store.LoggedEvent, len(batch))
 	for i, event := range batch {
 		// The batch does not wait for the term: a master's own one is in its vote.
-		if role, ok := event.(levels.RoleChanged); ok && role.Term > d.durable.Term {
+		if role, ok := event.(machine.RoleChanged); ok && role.Term > d.durable.Term {
 			d.ChangeDurable(func(s *store.DurableState) { s.Term = role.Term })
 		} else if ok && role.Forgotten { // the next cluster counts terms and locks by itself
 			d.ChangeDurable(func(s *store.DurableState) { s.Term, s.LockVersion, s.TakenOverBy, s.TakeoverTerm = 0, 0, "", 0 })
@@ -197,8 +198,8 @@ func (d *State) SaveRun() {
 func (d *State) Open(durable store.DurableState) { d.durable = durable }
 
 // NewMachine returns the machine of a new boot. The next Flush saves the count of boots.
-func (d *State) NewMachine(c levels.Config, firstTag levels.Tag) *levels.Machine {
-	d.machine = levels.New(levels.Options{
+func (d *State) NewMachine(c machine.Config, firstTag levels.Tag) *machine.Machine {
+	d.machine = machine.New(machine.Options{
 		Config: c, FirstTag: firstTag, FirstRun: d.durable.Run + 1, Qualified: d.durable.Qualified,
 		FailedStarts: strings.Fields(d.durable.FailedStarts),
 	})
@@ -210,35 +211,35 @@ func (d *State) NewMachine(c levels.Config, firstTag levels.Tag) *levels.Machine
 
 // Replay steps the saved events again and ignores their actions. An event that breaks an invariant did so before;
 // then the saved state is not used.
-func (d *State) Replay(boot *store.BootState, c levels.Config) (machine *levels.Machine, err error) {
+func (d *State) Replay(boot *store.BootState, c machine.Config) (m *machine.Machine, err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			err = fmt.Errorf("replay: internal error: %v", cause)
 		}
 	}()
-	machine, err = levels.Restore(c, *boot.Machine)
+	m, err = machine.Restore(c, *boot.Machine)
 	if err != nil {
 		return nil, err
 	}
 	var finished []levels.RunRecord
-	qualified := machine.View().Qualified
+	qualified := m.View().Qualified
 	for _, event := range boot.Events {
-		for _, action := range machine.Step(event.Now, event.Event).Actions {
+		for _, action := range m.Step(event.Now, event.Event).Actions {
 			switch action := action.(type) {
-			case levels.ReportSequenceFinished:
+			case machine.ReportSequenceFinished:
 				finished = append(finished, action.Record)
-			case levels.PersistQualified:
+			case machine.PersistQualified:
 				qualified = action.Qualified
 			}
 		}
 	}
-	if err := machine.Check(); err != nil {
+	if err := m.Check(); err != nil {
 		return nil, err
 	}
-	d.machine, d.serial = machine, boot.Serial+uint64(len(boot.Events))
+	d.machine, d.serial = m, boot.Serial+uint64(len(boot.Events))
 	d.repair(finished, qualified)
 
-	return machine, nil
+	return m, nil
 }
 
 // repair completes the durable state and the history, which a killed agent may not have written.

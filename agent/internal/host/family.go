@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/grouping"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Family connects the loops of one agent: that of the default group, which also stands for the cluster and the machine, and one for each
@@ -20,7 +21,7 @@ import (
 type Family struct {
 	Cluster *Host
 	// Health, Machine and Agreed are published by Cluster. Health has the checks and units that count for every group.
-	Health  atomic.Pointer[levels.ChecksObserved]
+	Health  atomic.Pointer[machine.ChecksObserved]
 	Machine atomic.Pointer[grouping.Machine]
 	Agreed  atomic.Pointer[Agreed]
 	// Forget makes this node a new voter in every group. It is for tasks.

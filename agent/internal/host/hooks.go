@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -33,9 +34,9 @@ type Hooks struct {
 	// Stepped receives the result of each request.
 	Stepped func(request *core.Request, response core.Response)
 	// Perform receives each action of the levels, after the status has shown its reason.
-	Perform func(now levels.Instant, action levels.Action)
+	Perform func(now levels.Instant, action machine.Action)
 	// GuardStart returns what must happen in the task of an order before its units start, or nil.
-	GuardStart func(order levels.StartUnits) func(context.Context) error
+	GuardStart func(order machine.StartUnits) func(context.Context) error
 	// Withhold returns the units of a target that must not start, each with the reason. Only one feature can have it.
 	Withhold func(levels.Target) map[string]string
 	// GuardRelease may delay the release of the master's role after its units have stopped. It then returns true, and later calls proceed in

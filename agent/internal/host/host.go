@@ -22,6 +22,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/grouping"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Host belongs to the event loop. Tasks may use what the documentation of its parts allows them.
@@ -91,9 +92,9 @@ type Facts struct {
 // Operations starts and describes switchovers, shutdowns and the like.
 type Operations interface {
 	// Start is agent.Agent.Operation. It is for tasks.
-	Start(ctx context.Context, operation levels.OperationRequested) (levels.OperationID, []string, error)
+	Start(ctx context.Context, operation machine.OperationRequested) (levels.OperationID, []string, error)
 	// StartOn is agent.Agent.OperationOn. It is for tasks.
-	StartOn(ctx context.Context, node levels.NodeID, operation levels.OperationRequested) (levels.OperationID, []string, error)
+	StartOn(ctx context.Context, node levels.NodeID, operation machine.OperationRequested) (levels.OperationID, []string, error)
 	// RequireOthersIdle returns levels.ErrOperationInProgress if another node has one in progress. recorded is that of the cluster state.
 	// It is for tasks.
 	RequireOthersIdle(ctx context.Context, recorded agreed.Operation) error

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // IDKey is the attribute for the journal field MESSAGE_ID.
@@ -35,41 +36,41 @@ func (w Writer) Log(message Message, fields ...any) {
 }
 
 // LogNotice logs an action of the levels that reports something.
-func (w Writer) LogNotice(action levels.Action) {
+func (w Writer) LogNotice(action machine.Action) {
 	switch a := action.(type) {
-	case levels.ReportStateChanged:
+	case machine.ReportStateChanged:
 		w.Log(StateChanged, "state", a.State, "role", a.Role, "old_state", a.OldState, "old_role", a.OldRole)
-	case levels.ReportSequenceStarted:
+	case machine.ReportSequenceStarted:
 		w.Log(SequenceStarted, "run", a.Run, "sequence", a.Sequence, "term", a.Term, "cause", a.Cause)
-	case levels.ReportLevelReached:
+	case machine.ReportLevelReached:
 		w.Log(LevelReached, "run", a.Run, "sequence", a.Position.Sequence, "level", a.Position.Level)
-	case levels.ReportSequenceFinished:
+	case machine.ReportSequenceFinished:
 		r := a.Record
 		w.Log(choose(r.Outcome == "completed", SequenceCompleted, SequenceEnded), "run", r.Run, "sequence", r.Sequence, "term", r.Term,
 			"outcome", r.Outcome, "reason", r.Reason, "duration", r.Ended.Sub(r.Started).Round(time.Millisecond))
-	case levels.ReportFailed:
+	case machine.ReportFailed:
 		w.logFailure(a)
-	case levels.ReportHeld:
+	case machine.ReportHeld:
 		w.Log(SequenceHeld, "run", a.Run, "sequence", a.Position.Sequence, "level", a.Position.Level, "reason", a.Reason)
-	case levels.ReportWaiting:
+	case machine.ReportWaiting:
 		w.Log(SequenceWaiting, "run", a.Run, "sequence", a.Position.Sequence, "level", a.Position.Level, "reason", a.Reason)
-	case levels.ReportMasterReady:
+	case machine.ReportMasterReady:
 		w.Log(MasterReady, "node", a.Node, "term", a.Term)
-	case levels.ReportQualified:
+	case machine.ReportQualified:
 		w.Log(choose(a.Qualified, NodeQualified, NodeDisqualified), "node", a.Node)
-	case levels.ReportOperationStarted:
+	case machine.ReportOperationStarted:
 		w.Log(OperationStarted, operationFields(a.Operation)...)
-	case levels.ReportOperationFinished:
+	case machine.ReportOperationFinished:
 		w.Log(choose(a.Operation.Result == levels.ResultDone, OperationFinished, OperationFailed), operationFields(a.Operation)...)
-	case levels.ReportNoSuccessor:
+	case machine.ReportNoSuccessor:
 		w.Log(NoSuccessor, "operation", a.Operation.ID, "kind", a.Operation.Kind, "by", a.Operation.By, "reason", a.Reason)
-	case levels.ReportRestart:
+	case machine.ReportRestart:
 		w.Log(UnitRestarted, "unit", a.Unit, "attempt", a.Attempt, "reason", a.Reason)
-	case levels.ReportMissed:
+	case machine.ReportMissed:
 		c := a.Callback
 		w.Log(CallbackMissed, "component", c.Component, "sequence", c.Position.Sequence, "level", c.Position.Level,
 			"unit", c.Unit, "reason", c.Reason)
-	case levels.ReportTargetLost:
+	case machine.ReportTargetLost:
 		w.Log(TargetLost, "target", a.Target)
 	}
 }
@@ -82,7 +83,7 @@ func choose(isGood bool, good, bad Message) Message {
 	return bad
 }
 
-func (w Writer) logFailure(a levels.ReportFailed) {
+func (w Writer) logFailure(a machine.ReportFailed) {
 	switch p, isAfterStart := a.Participant, a.Run == 0 && a.Policy == levels.PolicyInherit; {
 	case isAfterStart && p.Kind == levels.KindCallback:
 		w.Log(ComponentUnhealthy, "component", p.Name, "reason", p.Reason)

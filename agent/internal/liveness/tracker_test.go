@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -40,7 +41,7 @@ func newNetwork(size int) *network {
 	for _, node := range nodes {
 		n.trackers[election.NodeID(node.Name)] = &Tracker{}
 		n.configs[election.NodeID(node.Name)] = &config.Config{
-			Levels: levels.Config{Node: node.Name}, Nodes: nodes, Hash: "same",
+			Levels: machine.Config{Node: node.Name}, Nodes: nodes, Hash: "same",
 			Mastership: config.Mastership{Lease: lease, RenewEvery: lease / 8, CeaseAfter: lease * 6 / 10},
 		}
 	}

@@ -11,12 +11,13 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func TestMethodWithoutAccessIsRefusedToOthers(t *testing.T) {
 	t.Parallel()
 	var c *Client
-	cfg := &config.Config{Levels: levels.Config{Node: "n1"}}
+	cfg := &config.Config{Levels: machine.Config{Node: "n1"}}
 	c = New(Options{
 		Config: func() *config.Config { return cfg },
 		Call: func(ctx context.Context, node levels.NodeID, data []byte) ([]byte, error) {

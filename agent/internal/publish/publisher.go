@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -40,7 +41,7 @@ type Ports struct {
 	// Build returns the present status, which Bus and Systemd receive.
 	Build func() *levels.Status
 	Bus   interface {
-		Publish(status *levels.Status, notices []levels.Action)
+		Publish(status *levels.Status, notices []machine.Action)
 	}
 	Systemd *Systemd
 }
@@ -49,7 +50,7 @@ type Ports struct {
 type Publisher struct {
 	ports Ports
 	// notices are the signals that follow the next status.
-	notices []levels.Action
+	notices []machine.Action
 	// publishedAt is the time of the last publication, changedAt that of the last one with a change.
 	publishedAt, changedAt levels.Instant
 	// eventsUnpublished and gossipUnpublished report what has happened since publishedAt.
@@ -73,13 +74,13 @@ func (p *Publisher) NoteChange(isEvent bool) {
 func (p *Publisher) NoteGossip() { p.gossipUnpublished = true }
 
 // Add writes a notice to the journal, and sends its signal after the next status.
-func (p *Publisher) Add(notice levels.Action) {
+func (p *Publisher) Add(notice machine.Action) {
 	p.ports.Journal.LogNotice(notice)
 	p.notices = append(p.notices, notice)
 }
 
 // AddUrgent is Add for a notice that does not wait for the end of an interval.
-func (p *Publisher) AddUrgent(notice levels.Action) {
+func (p *Publisher) AddUrgent(notice machine.Action) {
 	p.Add(notice)
 	p.NoteChange(false)
 	p.isUrgent = true
@@ -89,7 +90,7 @@ func (p *Publisher) AddUrgent(notice levels.Action) {
 func (p *Publisher) Await(published chan<- struct{}) { p.waiters = append(p.waiters, published) }
 
 // Update publishes if a client waits or one of the actions of the batch is urgent, otherwise at most once in an interval.
-func (p *Publisher) Update(now levels.Instant, actions []levels.Action) {
+func (p *Publisher) Update(now levels.Instant, actions []machine.Action) {
 	if len(p.waiters) == 0 && now < p.Deadline() && !slices.ContainsFunc(actions, publishesAtOnce) {
 		p.NoteChange(false) // even without an event, a problem may have come or gone
 
@@ -153,13 +154,13 @@ func (p *Publisher) Wake() levels.Instant {
 
 // publishesAtOnce reports whether an action is urgent. Reached levels and failed participants come in large
 // numbers and are not, but a member that fails after its start is.
-func publishesAtOnce(action levels.Action) bool {
+func publishesAtOnce(action machine.Action) bool {
 	switch action := action.(type) {
-	case levels.ReportFailed:
+	case machine.ReportFailed:
 		return action.Run == 0
-	case levels.ReportStateChanged, levels.ReportSequenceStarted, levels.ReportSequenceFinished, levels.ReportHeld,
-		levels.ReportMasterReady, levels.ReportQualified, levels.ReportOperationStarted, levels.ReportOperationFinished,
-		levels.ReportTargetLost, levels.LeaveCluster:
+	case machine.ReportStateChanged, machine.ReportSequenceStarted, machine.ReportSequenceFinished, machine.ReportHeld,
+		machine.ReportMasterReady, machine.ReportQualified, machine.ReportOperationStarted, machine.ReportOperationFinished,
+		machine.ReportTargetLost, machine.LeaveCluster:
 		return true
 	default:
 		return false

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // With two_node = "available", a master whose agent is stopped, and not restarted, first switches over. If systemd does not tell which
@@ -22,13 +23,13 @@ import (
 type Ports struct {
 	System port.System
 	// Start requests an operation like an operator would, and returns when it has begun.
-	Start func(ctx context.Context, request levels.OperationRequested) error
+	Start func(ctx context.Context, request machine.OperationRequested) error
 }
 
 func (r *Restart) mayHandOver() bool {
-	machine := r.Election.Machine
+	m := r.Election.Machine
 
-	return machine.Twin() != "" && !machine.IsPaused() && r.role.IsMaster() && r.View.State == levels.StateUp
+	return m.Twin() != "" && !m.IsPaused() && r.role.IsMaster() && r.View.State == levels.StateUp
 }
 
 // isDemoting reports whether a master of several nodes is stopping its services.
@@ -46,7 +47,7 @@ func (r *Restart) beginHandover() {
 	r.Tasks.Run(stepTimeout, func(ctx context.Context) tasks.Result {
 		isStop, err := r.ports.System.HasStopJob(ctx, names.AgentUnit)
 		if isStop && switchesOver {
-			err = r.ports.Start(ctx, levels.OperationRequested{
+			err = r.ports.Start(ctx, machine.OperationRequested{
 				Kind: levels.OperationSwitchover, By: levels.ByAgentStop, Reason: names.AgentUnit + " is stopped",
 			})
 		}

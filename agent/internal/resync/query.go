@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -45,7 +46,7 @@ type Query struct {
 	KnownServers serviceunit.Servers
 	OwnServers   map[string]serviceunit.Server
 	// Clients are units with callbacks whose state the levels need, also during a run.
-	Clients levels.ClientUnitsObserved
+	Clients machine.ClientUnitsObserved
 	// Suspects are units that should not be active, and Active is the result of port.Units.Active for them.
 	Suspects []string
 	Active   map[string]bool

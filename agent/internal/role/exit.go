@@ -7,6 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -31,9 +32,9 @@ func (r *Role) IsExitPending() bool { return r.exit.isPending }
 
 // PrepareExit finds out whether systemd has stopped all levels of this master, and if so waits for the master's units.
 func (r *Role) PrepareExit() {
-	machine, targets := r.election.Machine, r.Levels.StartedTargets()
-	lease := machine.Lease()
-	isReplaceable := lease.Until != election.Forever && !machine.IsPaused() && machine.HasCandidate() // without the vote of this node
+	m, targets := r.election.Machine, r.Levels.StartedTargets()
+	lease := m.Lease()
+	isReplaceable := lease.Until != election.Forever && !m.IsPaused() && m.HasCandidate() // without the vote of this node
 	if !r.isIdleMaster() || !isReplaceable || len(targets) < 2 {
 		return
 	}
@@ -63,7 +64,7 @@ func (r *Role) stopForExit(term election.Term) {
 	r.Tasks.Run(exitStopTimeout, func(ctx context.Context) tasks.Result {
 		var running []string
 		if len(units) > 0 {
-			members, err := r.units.Port.Stop(ctx, levels.StopUnits{Units: units})
+			members, err := r.units.Port.Stop(ctx, machine.StopUnits{Units: units})
 			_, running = mastership.Unstopped(units, members, err)
 		}
 

@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // leftoverAlarmDelay is how long units may take to stop after the end of a lost lease before all nodes report them.
@@ -41,8 +42,8 @@ func (r *Role) MayBeEndingUnits() bool {
 }
 
 // Observe passes an action of the levels on.
-func (r *Role) Observe(action levels.Action) {
-	if changed, ok := action.(levels.ReportStateChanged); ok && changed.Role == levels.RoleMaster {
+func (r *Role) Observe(action machine.Action) {
+	if changed, ok := action.(machine.ReportStateChanged); ok && changed.Role == levels.RoleMaster {
 		r.files.wasGuardFirst = false
 	}
 	r.NoteAction(action, r.Levels.Role())
@@ -88,7 +89,7 @@ func (r *Role) StopLeftovers() {
 			return func() { r.endStop(nil, nil) }
 		}
 		if stop.Manner == mastership.Gently {
-			defer r.units.Port.WatchProgress(order.Task, func(progress levels.TaskProgressed) {
+			defer r.units.Port.WatchProgress(order.Task, func(progress machine.TaskProgressed) {
 				r.Tasks.Send(attempt, func() { r.isStopAtWork = len(progress.InTime) > 0 })
 			})()
 		}
@@ -101,8 +102,8 @@ func (r *Role) StopLeftovers() {
 	})
 }
 
-func (r *Role) stopOrder(stop mastership.Stop) (order levels.StopUnits, limit time.Duration) {
-	order = levels.StopUnits{Units: stop.Units, Keep: r.units.TargetsOf(r.View.Role)}
+func (r *Role) stopOrder(stop mastership.Stop) (order machine.StopUnits, limit time.Duration) {
+	order = machine.StopUnits{Units: stop.Units, Keep: r.units.TargetsOf(r.View.Role)}
 	if r.View.Role != levels.RoleVice { // else they have started again as those of the vice
 		order.NotKept = r.Config().Levels.RestartedOnDemote()
 		if r.Levels.MayRunUnitsOf(levels.RoleVice) { // a switchover retains them

@@ -22,6 +22,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/vacancy"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -144,7 +145,7 @@ func (r *Role) ApplyDecision(decided election.RoleDecided) {
 // that have piled up during a stall would otherwise start a promote in the old term, or count as failures of its services.
 func (r *Role) prioritizeDecision() {
 	r.Queue = slices.DeleteFunc(r.Queue, func(next core.Request) bool {
-		_, isDecision := next.Event.(levels.RoleChanged)
+		_, isDecision := next.Event.(machine.RoleChanged)
 
 		return isDecision
 	})
@@ -212,7 +213,7 @@ func (r *Role) GiveBack(to levels.NodeID) {
 		return
 	}
 	if r.election.HasLease() && !r.election.Machine.HasCandidate() && r.needsSuccessor() { // the cluster might not elect this node again
-		r.Push(levels.RoleReleased{Err: "no other node can take over any more"})
+		r.Push(machine.RoleReleased{Err: "no other node can take over any more"})
 
 		return
 	}
@@ -220,7 +221,7 @@ func (r *Role) GiveBack(to levels.NodeID) {
 		r.election.SendServing(false)
 	}
 	err := r.election.Step(election.ReleaseRequested{To: election.NodeID(to), LetsGo: r.View.Recovery.LetsGo})
-	r.Push(levels.RoleReleased{Err: problems.Text(err)})
+	r.Push(machine.RoleReleased{Err: problems.Text(err)})
 }
 
 // GiveBackUnless is GiveBack after a delay. An objection fails an operation that needs a successor, and the node promotes again.
@@ -228,7 +229,7 @@ func (r *Role) GiveBackUnless(objection string, to levels.NodeID) {
 	switch {
 	case r.Levels.Save().Release == nil: // the levels no longer wait
 	case objection != "" && r.election.HasLease() && r.needsSuccessor():
-		r.Push(levels.RoleReleased{Err: objection})
+		r.Push(machine.RoleReleased{Err: objection})
 	default:
 		r.GiveBack(to)
 	}

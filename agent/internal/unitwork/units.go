@@ -22,6 +22,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -87,7 +88,7 @@ func New(c *core.Core, units port.Units, hasLease func() bool) *Units {
 }
 
 // Start runs an order as a task. The guards may delay it, or fail it with an error.
-func (u *Units) Start(order levels.StartUnits, guards []func(context.Context) error) {
+func (u *Units) Start(order machine.StartUnits, guards []func(context.Context) error) {
 	delay, known := u.delayStart(order.Target), u.Members[order.Target]
 	u.runUnitTask(order.Task, false, order.Target, order.Units, func(ctx context.Context) ([]levels.Member, error) {
 		if !delay.waitDelay(ctx) {
@@ -99,7 +100,7 @@ func (u *Units) Start(order levels.StartUnits, guards []func(context.Context) er
 			}
 		}
 		members, err := u.Port.Start(ctx, order, func(member levels.Member) {
-			u.Tasks.Send(ctx, func() { u.Push(levels.MemberSettled{Task: order.Task, Member: member}) })
+			u.Tasks.Send(ctx, func() { u.Push(machine.MemberSettled{Task: order.Task, Member: member}) })
 		})
 		if err == nil && len(order.Units) == 0 {
 			members = withDeparted(members, known)
@@ -129,7 +130,7 @@ func (u *Units) StartService(ctx context.Context, service string) ([]levels.Memb
 	// Units are started for a target. This one stays inactive.
 	target := levels.SequenceTarget(levels.Position{Sequence: levels.Qualify, Level: levels.Last})
 
-	return u.Port.Start(ctx, levels.StartUnits{Target: target, Units: []string{service}}, func(levels.Member) {})
+	return u.Port.Start(ctx, machine.StartUnits{Target: target, Units: []string{service}}, func(levels.Member) {})
 }
 
 // Manage lets the agent start and stop units, until it leaves them to systemd.
@@ -155,7 +156,7 @@ func (u *Units) SetMembers(members map[levels.Target][]string, missing []levels.
 func (u *Units) ObserveReload(active bool) {
 	if active != u.reloading {
 		u.reloading = active
-		u.Push(levels.ReloadObserved{Active: active})
+		u.Push(machine.ReloadObserved{Active: active})
 	}
 }
 
@@ -216,7 +217,7 @@ func (u *Units) Kill(action election.KillMembers) {
 		return
 	}
 	u.Tasks.Call(tasks.Call{Name: CallKill, Kind: levels.ProblemLeftoverUnits, Timeout: resync.Timeout}, func(ctx context.Context) error {
-		_, err := u.Port.Stop(ctx, levels.StopUnits{Units: units, Kill: true})
+		_, err := u.Port.Stop(ctx, machine.StopUnits{Units: units, Kill: true})
 
 		return problems.Wrap(err, "kill the members of the master's targets")
 	})
@@ -238,7 +239,7 @@ func (u *Units) TargetsOf(role levels.Role) []levels.Target {
 }
 
 // Stop runs an order as a task.
-func (u *Units) Stop(order levels.StopUnits) {
+func (u *Units) Stop(order machine.StopUnits) {
 	if u.cancelDelayedStart(order.Target) {
 		return
 	}
@@ -265,7 +266,7 @@ func (u *Units) runUnitTask(
 		u.Begun++
 	}
 	if u.IsLeftToSystemd {
-		u.Push(levels.TaskFinished{Task: id, Members: skipped(named)})
+		u.Push(machine.TaskFinished{Task: id, Members: skipped(named)})
 
 		return
 	}
@@ -296,7 +297,7 @@ func (u *Units) runUnitTask(
 
 		return func() {
 			delete(u.waits, id)
-			u.Push(levels.TaskFinished{Task: id, Members: members, Err: problems.Text(err)})
+			u.Push(machine.TaskFinished{Task: id, Members: members, Err: problems.Text(err)})
 		}
 	})
 }

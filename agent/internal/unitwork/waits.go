@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // SlowTime is how long a start or a stop takes before the status names it.
@@ -41,7 +42,7 @@ func (u *Units) SlowWait() Wait {
 func (u *Units) watchProgress(ctx context.Context, id levels.TaskID, isStop bool, extend func()) (end func()) {
 	began := time.Now()
 
-	return u.Port.WatchProgress(id, func(progress levels.TaskProgressed) {
+	return u.Port.WatchProgress(id, func(progress machine.TaskProgressed) {
 		extend()
 		progress.ShutdownTimeout = u.Config().Shutdown.Timeout
 		now := wait{Wait{IsStop: isStop}, time.Since(began) >= SlowTime}

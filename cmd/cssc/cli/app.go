@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/units"
 )
 
@@ -36,7 +37,7 @@ type App struct {
 	Dial  func(ctx context.Context, address, group string) (*Agent, error)
 	Units Units
 	// Levels returns the configured levels of a group on this node, or the defaults if the configuration is invalid.
-	Levels func(group string) levels.Config
+	Levels func(group string) machine.Config
 
 	AsJSON    bool
 	IsVerbose bool
@@ -187,10 +188,10 @@ func Exists(path string) bool {
 
 // configuredLevels returns the levels of this node's configuration, or the defaults if it is
 // invalid.
-func configuredLevels(group string) levels.Config {
+func configuredLevels(group string) machine.Config {
 	loaded, err := config.Load(names.ConfigDir)
 	if err != nil {
-		return levels.DefaultConfig("")
+		return machine.DefaultConfig("")
 	}
 	own, _ := loaded.OfGroup(group)
 

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // NewApp returns an invocation without bus, terminal and systemd.
@@ -22,7 +23,7 @@ func NewApp(out, errOut io.Writer) *cli.App {
 		In: strings.NewReader(""), Out: out, Err: errOut, Getenv: func(string) string { return "" },
 		Size: func() (int, int) { return 0, 0 }, Boot: cli.New().Boot, Now: time.Now,
 		Dial:  func(context.Context, string, string) (*cli.Agent, error) { return nil, dbusapi.ErrNoBus },
-		Units: &Units{}, Levels: func(string) levels.Config { return levels.DefaultConfig("n1") },
+		Units: &Units{}, Levels: func(string) machine.Config { return machine.DefaultConfig("n1") },
 	}
 }
 

@@ -5,7 +5,7 @@ import "slices"
 const (
 	featuresDir = "../../agent/internal/features/"
 	agreedDir   = "../../internal/decide/agreed/"
-	levelsDir   = "../../levels/"
+	levelsDir   = "../../levels/machine/"
 )
 
 // agentBugs returns the mistakes of one line by which -agent measures the random histories. Each breaks a promise of the manual. They

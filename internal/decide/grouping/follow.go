@@ -5,6 +5,7 @@ package grouping
 import (
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Machine is what the default group tells the others on its node.
@@ -17,7 +18,7 @@ type Machine struct {
 	// HasDropped reports that its configuration no longer lists the group.
 	HasDropped bool
 	// Shutdown is the request for the shutdown that runs or has ended. Without one it is zero.
-	Shutdown levels.OperationRequested
+	Shutdown machine.OperationRequested
 	// AllStop reports that the master coordinates a shutdown of all nodes, which may not have reached this one.
 	AllStop bool
 	// EndsSystem reports that a shutdown has begun after which the machine does not stay up. The groups may not have to follow yet.
@@ -36,7 +37,7 @@ type Instance struct {
 	// Serves reports that it is master or vice, or that units of a mastership may still run.
 	Serves bool
 	// Operation is the one in progress, as far as its request matters here.
-	Operation levels.OperationRequested
+	Operation machine.OperationRequested
 	// HasEnded reports that nothing is left to do before the machine ends.
 	HasEnded bool
 	// IsMerging reports that it moves to another cluster, and starts again by itself.
@@ -55,23 +56,23 @@ type Instance struct {
 const ByMachine = "its machine"
 
 // Next returns the operation that brings an instance closer to its machine, or zero.
-func Next(m Machine, i Instance) (request levels.OperationRequested) {
+func Next(m Machine, i Instance) (request machine.OperationRequested) {
 	isIdle := i.Operation.Kind == levels.OperationUnknown || i.Operation.Kind == levels.OperationStart && i.State == levels.StateJoining
 	switch {
 	case m.IsStopping() && (!m.HasDropped || i.Operation.Kind == levels.OperationShutdown):
 		return nextShutdown(m, i)
 	case m.HasDropped && (i.State.HasLeft() || i.Operation.Kind == levels.OperationShutdown):
 	case m.HasDropped: // all nodes do so at once, so it needs no permit and awaits no successor
-		return levels.OperationRequested{
+		return machine.OperationRequested{
 			Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, KeepVoting: true, By: levels.ByClusterState, Reason: "the group is removed",
 		}
 	case i.State == levels.StateDown && !m.AllStop && !i.IsMerging:
-		return levels.OperationRequested{Kind: levels.OperationStart, By: ByMachine}
+		return machine.OperationRequested{Kind: levels.OperationStart, By: ByMachine}
 	case !isIdle, i.State.HasLeft(), m.IsLocked == i.IsLocked:
 	case !m.IsLocked:
-		return levels.OperationRequested{Kind: levels.OperationQualify, By: ByMachine}
+		return machine.OperationRequested{Kind: levels.OperationQualify, By: ByMachine}
 	case i.State == levels.StateUp: // until then a hold keeps it from the roles
-		return levels.OperationRequested{
+		return machine.OperationRequested{
 			Kind: levels.OperationDisqualify, Force: true, By: levels.ByClusterState, Reason: "its machine is locked",
 		}
 	}
@@ -80,12 +81,12 @@ func Next(m Machine, i Instance) (request levels.OperationRequested) {
 }
 
 // nextShutdown lets the group's own master coordinate a shutdown of all nodes, so that its standbys outlast it.
-func nextShutdown(m Machine, i Instance) levels.OperationRequested {
+func nextShutdown(m Machine, i Instance) machine.OperationRequested {
 	request, running := m.Shutdown, i.Operation
 	isMoreUrgent := request.Force && !running.Force || request.CallbacksOnly && !running.CallbacksOnly
 	switch isOfAll := m.IsOfAll && !request.CallbacksOnly && request.By != ByLogind; {
 	case i.State.HasLeft(), running.Kind == levels.OperationShutdown && !isMoreUrgent:
-		return levels.OperationRequested{}
+		return machine.OperationRequested{}
 	case isOfAll && !i.WasRefused:
 		request.Kind, request.KeepVoting = levels.OperationClusterShutdown, false
 	}

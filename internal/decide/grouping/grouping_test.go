@@ -6,9 +6,10 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
-type request = levels.OperationRequested
+type request = machine.OperationRequested
 
 const (
 	up, down = levels.StateUp, levels.StateDown

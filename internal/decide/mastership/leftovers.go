@@ -6,6 +6,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -103,17 +104,17 @@ func (m *Machine) TakeBackMounts(masterUnits []string) {
 
 // NoteAction records the units that a demote of the master has not stopped. They stay on record until the node serves as master
 // again, because a promote that fails early is undone only up to its level. role is that of the levels after the batch.
-func (m *Machine) NoteAction(action levels.Action, role levels.Role) {
+func (m *Machine) NoteAction(action machine.Action, role levels.Role) {
 	left := &m.leftovers
 	switch action := action.(type) {
-	case levels.ReportSequenceStarted:
+	case machine.ReportSequenceStarted:
 		if role == levels.RoleMaster && action.Sequence != levels.Demote {
 			left.running, left.release, left.isFirstStart, left.isStopWanted = nil, nil, false, false
 			left.isInterrupted, left.isUnknown = left.isInterrupted || left.isUnknown, false
 		}
-	case levels.ReportMasterReady:
+	case machine.ReportMasterReady:
 		left.units, left.isInterrupted, left.isMounted = nil, false, false
-	case levels.ReportSequenceFinished:
+	case machine.ReportSequenceFinished:
 		if action.Record.Sequence == levels.Demote && action.Record.From == levels.RoleMaster {
 			left.add(action.Record.Unstopped())
 			left.hasFailed = left.hasFailed || len(action.Record.Unstopped()) > 0

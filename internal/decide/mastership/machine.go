@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -46,7 +47,7 @@ type Machine struct {
 	isAllowed bool
 	// decision is the newest one of the election, if isDecided is set. Until noMasterAt only a master or a loss counts, so that a
 	// restart of the agent does not make the node headless for a moment.
-	decision   levels.RoleChanged
+	decision   machine.RoleChanged
 	isDecided  bool
 	noMasterAt levels.Instant
 	// isProvisional reports that the next decision may name this node vice.
@@ -57,7 +58,7 @@ type Machine struct {
 	acceptedTerm levels.Term
 	// killedTerm is the mastership whose units were killed at the end of its lease.
 	killedTerm election.Term
-	progress   levels.MasterProgress
+	progress   machine.MasterProgress
 	// blocked are the steps that were held at the last Start. initAt is when a hold on init is no longer obeyed, or 0.
 	blocked Steps
 	initAt  levels.Instant
@@ -66,7 +67,7 @@ type Machine struct {
 }
 
 // Decision returns the newest decision of the election.
-func (m *Machine) Decision() levels.RoleChanged { return m.decision }
+func (m *Machine) Decision() machine.RoleChanged { return m.decision }
 
 // IsDecided reports whether there is a decision.
 func (m *Machine) IsDecided() bool { return m.isDecided }
@@ -107,7 +108,7 @@ func (m *Machine) ForgetTerms() { m.killedTerm, m.leftovers.lostTerm = 0, 0 }
 
 // Decide records a decision of the election. hasEnded reports that it ends a mastership of this node.
 func (m *Machine) Decide(now levels.Instant, decided election.RoleDecided) (isNew, hasEnded bool) {
-	decision := levels.RoleChanged{
+	decision := machine.RoleChanged{
 		Term: levels.Term(decided.Term), Master: levels.NodeID(decided.Master), Vice: levels.NodeID(decided.Vice), Lost: decided.Lost,
 		Unplanned: decided.Unplanned,
 	}
@@ -144,12 +145,12 @@ func (m *Machine) NoMasterAt() levels.Instant { return m.noMasterAt }
 
 // DecideNoMaster decides that there is no master, because none was found in time.
 func (m *Machine) DecideNoMaster(term levels.Term) {
-	m.decision, m.isDecided, m.isUnsent = levels.RoleChanged{Term: term}, true, true
+	m.decision, m.isDecided, m.isUnsent = machine.RoleChanged{Term: term}, true, true
 }
 
 // NoteProgress records how far the master is, and returns the events for the levels.
-func (m *Machine) NoteProgress(action election.MasterProgressed) []levels.Event {
-	m.progress = levels.MasterProgress{
+func (m *Machine) NoteProgress(action election.MasterProgressed) []machine.Event {
+	m.progress = machine.MasterProgress{
 		Master: levels.NodeID(action.Master), Term: levels.Term(action.Term), Started: action.Progress.Started,
 		Reached: levels.Level(action.Progress.Reached), Complete: action.Progress.Complete, Ready: action.Progress.Ready,
 	}
@@ -157,5 +158,5 @@ func (m *Machine) NoteProgress(action election.MasterProgressed) []levels.Event 
 		return nil
 	}
 
-	return []levels.Event{m.progress}
+	return []machine.Event{m.progress}
 }

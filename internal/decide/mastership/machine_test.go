@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -34,7 +35,7 @@ func outcome(m *Machine, f *Facts, holds Holds) string {
 	switch events := m.Start(f, holds); {
 	case len(events) == 0:
 		words = append(words, "waits")
-	case events[0].(levels.RoleChanged).Declined:
+	case events[0].(machine.RoleChanged).Declined:
 		words = append(words, "declines")
 	default:
 		words = append(words, "starts")

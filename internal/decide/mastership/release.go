@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Serving reports whether the election must count this node as running the master's units. isKnown is false while an event in the queue
@@ -30,7 +31,7 @@ func (m *Machine) BlocksSuccessor(f *Facts, master levels.NodeID) bool {
 
 // Release handles the request of the levels to give the role back. If isFree is set, the election may release the term. Otherwise the
 // levels get the answer, or one after the next EndStop if there is none. masterUnits are those that only a master runs.
-func (m *Machine) Release(f *Facts, to levels.NodeID, masterUnits []string) (answer []levels.Event, isFree bool) {
+func (m *Machine) Release(f *Facts, to levels.NodeID, masterUnits []string) (answer []machine.Event, isFree bool) {
 	left := &m.leftovers
 	switch {
 	case f.IsLeftToSystemd && !f.IsAlone && f.HasLease: // the node keeps its lease; the sequences go on, because systemd waits for them
@@ -41,7 +42,7 @@ func (m *Machine) Release(f *Facts, to levels.NodeID, masterUnits []string) (ans
 		left.isUnknown, left.isMounted = false, slices.ContainsFunc(left.units, isMount)
 		left.units = slices.DeleteFunc(left.units, isMount)
 
-		return []levels.Event{levels.RoleReleased{Err: "systemd has not stopped its units yet"}}, false
+		return []machine.Event{machine.RoleReleased{Err: "systemd has not stopped its units yet"}}, false
 	case m.HasLeftovers():
 		left.release = &to
 
@@ -52,12 +53,12 @@ func (m *Machine) Release(f *Facts, to levels.NodeID, masterUnits []string) (ans
 }
 
 // RefuseRelease returns the answer to a release that has waited for a stop in vain. A master that has its lease keeps waiting.
-func (m *Machine) RefuseRelease(f *Facts, to levels.NodeID) levels.RoleReleased {
+func (m *Machine) RefuseRelease(f *Facts, to levels.NodeID) machine.RoleReleased {
 	isLastToLeave := f.IsAlone && f.View.State == levels.StateShuttingDown
 	isBlocked := f.HasLease && !isLastToLeave
 	if isBlocked {
 		m.leftovers.release = &to
 	}
 
-	return levels.RoleReleased{Err: strings.Join(m.leftovers.running, ", ") + " still runs", Blocked: isBlocked}
+	return machine.RoleReleased{Err: strings.Join(m.leftovers.running, ", ") + " still runs", Blocked: isBlocked}
 }

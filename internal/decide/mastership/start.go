@@ -4,10 +4,11 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Start returns the events that give the levels the role that the election has decided. It returns none if they have it, or must wait.
-func (m *Machine) Start(f *Facts, holds Holds) []levels.Event {
+func (m *Machine) Start(f *Facts, holds Holds) []machine.Event {
 	blocked := holds.blocked()
 	isDeclined := m.declines(f.View, blocked)
 	m.isUnsent, m.blocked = m.isUnsent || isDeclined != m.declines(f.View, m.blocked), blocked
@@ -22,7 +23,7 @@ func (m *Machine) Start(f *Facts, holds Holds) []levels.Event {
 	if m.acceptedTerm = 0; decision.Role == levels.RoleMaster && !isDeclined {
 		m.acceptedTerm = decision.Term
 	}
-	events := []levels.Event{decision}
+	events := []machine.Event{decision}
 	if !m.followsElection && m.progress.Master != "" {
 		events = append(events, m.progress)
 	}

@@ -33,10 +33,10 @@ func readFiles(t *testing.T, pattern string) string {
 func TestEachRuleHasWordsAScenarioAndALineInTheManual(t *testing.T) {
 	t.Parallel()
 	var declared, worded []string
-	for _, match := range regexp.MustCompile(`Rule = "(.+)"`).FindAllStringSubmatch(readFiles(t, "levels/*.go"), -1) {
+	for _, match := range regexp.MustCompile(`Rule = "(.+)"`).FindAllStringSubmatch(readFiles(t, "levels/*.go")+readFiles(t, "levels/*/*.go"), -1) {
 		declared = append(declared, match[1])
 	}
-	scenarios := readFiles(t, "levels/testdata/scenarios/*")
+	scenarios := readFiles(t, "levels/machine/testdata/scenarios/*")
 	situations, rules, _ := strings.Cut(readFiles(t, "contrib/man/cssc-recovery.7.scd"), "# RULES")
 	rules = strings.Join(strings.Fields(rules), " ")
 	for _, row := range ruleTexts() {

@@ -9,26 +9,27 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // OfAction returns the entry for an action of the levels on a node, without its time. Most actions have none.
-func OfAction(node levels.NodeID, action levels.Action) (entry levels.LogEntry, exists bool) {
+func OfAction(node levels.NodeID, action machine.Action) (entry levels.LogEntry, exists bool) {
 	entry = levels.LogEntry{Kind: levels.LogFailure, Node: node}
 	switch a := action.(type) {
-	case levels.ReportFailed:
+	case machine.ReportFailed:
 		entry.Unit, entry.Text = a.Participant.Name, fmt.Sprintf("%s has failed on %s: %s", a.Participant.Name, node, a.Participant.Reason)
-	case levels.ReportRestart:
+	case machine.ReportRestart:
 		entry.Kind, entry.Unit, entry.Text = levels.LogRecovery, a.Unit, fmt.Sprintf("%s restarts %s in place", node, a.Unit)
-	case levels.ReportMissed:
+	case machine.ReportMissed:
 		entry.Kind, entry.Unit = levels.LogMissedCall, cmp.Or(a.Callback.Unit, a.Callback.Component)
 		entry.Text = diagnose.MissedText(node, a.Callback)
-	case levels.ReportSequenceFinished:
+	case machine.ReportSequenceFinished:
 		if a.Record.LostLease {
 			entry.Text = string(node) + " has lost its lease and given up the master role"
 		}
-	case levels.ReportOperationStarted:
+	case machine.ReportOperationStarted:
 		entry = OfOperation(node, a.Operation, a.Operation.By)
-	case levels.ReportOperationFinished:
+	case machine.ReportOperationFinished:
 		if a.Operation.Result != levels.ResultDone {
 			entry.Kind, entry.Text = levels.LogOperation, operationText(node, a.Operation)+" has failed: "+advice.Fact(a.Operation.Error)
 		}

@@ -5,24 +5,25 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func TestEntriesOfActions(t *testing.T) {
 	t.Parallel()
 	type operation = levels.OperationView
-	started := func(o operation) levels.Action { return levels.ReportOperationStarted{Operation: o} }
-	finished := func(o operation) levels.Action { return levels.ReportOperationFinished{Operation: o} }
+	started := func(o operation) machine.Action { return machine.ReportOperationStarted{Operation: o} }
+	finished := func(o operation) machine.Action { return machine.ReportOperationFinished{Operation: o} }
 	for _, c := range []struct {
-		action levels.Action
+		action machine.Action
 		want   string // kind|by|text
 	}{
-		{levels.ReportFailed{Participant: levels.Participant{Name: "db.service", Reason: "killed"}}, "failure||db.service has failed on n1: killed"},
+		{machine.ReportFailed{Participant: levels.Participant{Name: "db.service", Reason: "killed"}}, "failure||db.service has failed on n1: killed"},
 		{
-			levels.ReportMissed{Callback: levels.MissedCallback{Component: "db", Position: levels.Position{Sequence: levels.Init, Level: 3}, Reason: "late"}},
+			machine.ReportMissed{Callback: levels.MissedCallback{Component: "db", Position: levels.Position{Sequence: levels.Init, Level: 3}, Reason: "late"}},
 			"missed-call||db was not called at init level 3 on n1: late",
 		},
-		{levels.ReportRestart{Unit: "db.service"}, "recovery||n1 restarts db.service in place"},
-		{levels.ReportSequenceFinished{Record: levels.RunRecord{LostLease: true}}, "failure||n1 has lost its lease and given up the master role"},
+		{machine.ReportRestart{Unit: "db.service"}, "recovery||n1 restarts db.service in place"},
+		{machine.ReportSequenceFinished{Record: levels.RunRecord{LostLease: true}}, "failure||n1 has lost its lease and given up the master role"},
 		{started(operation{Kind: levels.OperationSwitchover, To: "n2", By: "ada", Reason: "kernel"}), "operation|ada|switchover from n1 to n2: kernel"},
 		{started(operation{Kind: levels.OperationSwitchover, By: levels.ByFailedMember}), "operation|cssc|switchover from n1"},
 		{started(operation{Kind: levels.OperationDisqualify, By: "ada"}), "operation|ada|lock of n1"},
@@ -35,8 +36,8 @@ func TestEntriesOfActions(t *testing.T) {
 			"operation||switchover from n1 has failed: n2 is unhealthy",
 		},
 		{finished(operation{Kind: levels.OperationSwitchover, Result: levels.ResultDone}), ""},
-		{levels.ReportSequenceFinished{}, ""},
-		{levels.StartUnits{}, ""},
+		{machine.ReportSequenceFinished{}, ""},
+		{machine.StartUnits{}, ""},
 	} {
 		got := ""
 		if entry, exists := OfAction("n1", c.action); exists {

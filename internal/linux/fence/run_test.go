@@ -10,6 +10,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/levels"
+	levelsmachine "github.com/cssc-ha/cssc/levels/machine"
 )
 
 // fakeDevice returns a device of n2 whose agent is testdata/fence_fake under another name.
@@ -177,11 +178,11 @@ func TestBoardOfVirtualMachineMayHideSuspension(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
-	for machine, want := range map[string]levels.FenceEffect{"": levels.FenceWasOff, "--container --vm": levels.FenceWasOff, "--vm": levels.FenceOffOrSuspended} {
-		t.Setenv("MACHINE", machine)
+	for virt, want := range map[string]levels.FenceEffect{"": levels.FenceWasOff, "--container --vm": levels.FenceWasOff, "--vm": levels.FenceOffOrSuspended} {
+		t.Setenv("MACHINE", virt)
 		device := fakeDevice(t, "fence_redfish", map[string]string{"do": "echo 'Success: Already OFF'"}, "")
 		if got := Run(t.Context(), Request{device, levels.FenceActionOff}, new(strings.Builder)); got.Effect != want {
-			t.Errorf("on the machine %q: %+v, want %s", machine, got, want)
+			t.Errorf("on the machine %q: %+v, want %s", virt, got, want)
 		}
 	}
 }
@@ -218,7 +219,7 @@ func TestVerifyRequiresFilesOnlyWhereTheyAreUsed(t *testing.T) {
 
 func verified(t *testing.T, device config.Fence, self levels.NodeID, isNode bool) (lines string) {
 	t.Helper()
-	problems, warnings := Verify(t.Context(), config.Config{Levels: levels.DefaultConfig(self), Fences: []config.Fence{device}}, isNode)
+	problems, warnings := Verify(t.Context(), config.Config{Levels: levelsmachine.DefaultConfig(self), Fences: []config.Fence{device}}, isNode)
 	for _, problem := range problems {
 		lines += "error: " + problem.Text + "\n"
 	}

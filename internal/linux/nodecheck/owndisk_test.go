@@ -7,7 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/linux/needs"
-	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func TestOneDiskByTwoPaths(t *testing.T) {
@@ -17,7 +17,7 @@ func TestOneDiskByTwoPaths(t *testing.T) {
 		t.Fatal(err)
 	}
 	for group, want := range map[string]int{"": 0, "db": 2} {
-		c := &config.Config{Levels: levels.DefaultConfig("n1"), Resources: []config.Resource{
+		c := &config.Config{Levels: machine.DefaultConfig("n1"), Resources: []config.Resource{
 			{Name: "a", Parameters: map[string]string{"device": disk}},
 			{Name: "b", Parameters: map[string]string{"device": link}, Group: group},
 			{Name: "c", Parameters: map[string]string{"device": "/dev/absent"}, Group: "other"},

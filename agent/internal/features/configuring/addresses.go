@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // stopAddresses stops the units that end or restart. It returns the addresses to start afterwards.
@@ -47,7 +48,7 @@ func (f *Feature) startAddresses(ctx context.Context, c *configchange.Addresses,
 		}
 		started[address.Unit()] = true
 		// A unit that fails is shown and handled like any other.
-		order := levels.StartUnits{Target: target, Units: []string{address.Unit()}}
+		order := machine.StartUnits{Target: target, Units: []string{address.Unit()}}
 		if _, err = f.Units.Port.Start(ctx, order, func(levels.Member) {}); err != nil {
 			err = fmt.Errorf("reload: start the changed address %s: %w", address.IP.Addr(), err)
 		}

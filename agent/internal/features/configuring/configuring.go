@@ -22,6 +22,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/internal/wire/peerwire"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -139,7 +140,7 @@ func (f *Feature) Stop() { f.activation.withdrawStaged() }
 
 // Change returns the request that makes a loaded configuration the active one.
 func (f *Feature) Change(next *config.Config) core.Request {
-	return core.Request{Event: levels.Configured{Config: next.Levels}, Then: func(err error) {
+	return core.Request{Event: machine.Configured{Config: next.Levels}, Then: func(err error) {
 		if err == nil {
 			f.ApplyConfig(next)
 			f.files.awaitsUnits = true

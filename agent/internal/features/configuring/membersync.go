@@ -4,6 +4,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // memberSyncPart starts the members that were added to levels that have been reached.
@@ -48,7 +49,7 @@ func (m *memberSyncPart) follow(now levels.Instant) {
 
 func (m *memberSyncPart) requestSync() {
 	m.isWanted, m.awaitedStop = false, awaitedStop{}
-	m.PushThen(levels.SyncRequested{NewOnly: true}, func(err error) {
+	m.PushThen(machine.SyncRequested{NewOnly: true}, func(err error) {
 		m.isWanted, m.isCaughtUp, m.at = err != nil, false, m.Clock().Add(resync.BusyInterval)
 	})
 }

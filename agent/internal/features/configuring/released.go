@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // releasePart lets the levels forget the former members that a reload has stopped, or that another group lists or runs. The next demote
@@ -60,7 +61,7 @@ func (p *releasePart) joinResync(query *resync.Query) host.Resync {
 		}
 		released := lists.Filter(slices.Concat(stopped, p.foreignUnits()), func(unit string) bool { return slices.Contains(known, unit) })
 		if len(released) > 0 {
-			p.Push(levels.MembersObserved{Members: query.Members, Missing: query.Missing, Released: released})
+			p.Push(machine.MembersObserved{Members: query.Members, Missing: query.Missing, Released: released})
 		}
 	}}
 }

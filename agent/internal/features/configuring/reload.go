@@ -20,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/internal/decide/ownership"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const topicSlowStop = "slow stop in a change"
@@ -177,7 +178,7 @@ func (f *Feature) stopRemoved(ctx context.Context, units []string) error {
 	stopping, hasEnded := context.WithCancel(ctx)
 	defer hasEnded()
 	f.Tasks.Go(func(context.Context) { f.reportSlowStop(stopping, units) })
-	members, err := f.Units.Port.Stop(ctx, levels.StopUnits{Units: units})
+	members, err := f.Units.Port.Stop(ctx, machine.StopUnits{Units: units})
 	if _, running := mastership.Unstopped(units, members, err); len(running) > 0 {
 		return fmt.Errorf("reload: %w: %s has not stopped, as the new configuration requires; to find the cause: systemctl status %s",
 			levels.ErrRefused, strings.Join(running, " "), shell.Quote(running...))

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // cssc-generator makes the unit of a [[service]] a member of its target, and a sync starts it. This file stops the unit of a
@@ -47,7 +48,7 @@ func (f *Feature) stopServices(ctx context.Context, now, next *config.Config) er
 }
 
 func (f *Feature) reportInterruption(ctx context.Context, isActive bool) {
-	_ = f.Tasks.Do(context.WithoutCancel(ctx), func() { f.Push(levels.InterruptionObserved{Active: isActive}) }) // fails only at the exit
+	_ = f.Tasks.Do(context.WithoutCancel(ctx), func() { f.Push(machine.InterruptionObserved{Active: isActive}) }) // fails only at the exit
 }
 
 // noteAwaited records the services that start only after the stops of a change. The levels do not know them yet.

@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/explain/eventlog"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -76,7 +77,7 @@ func (f *Feature) noteStart() {
 	})
 }
 
-func (f *Feature) noteAction(_ levels.Instant, action levels.Action) {
+func (f *Feature) noteAction(_ levels.Instant, action machine.Action) {
 	if entry, exists := eventlog.OfAction(f.Self(), action); exists {
 		f.Journal.Note(entry)
 	}

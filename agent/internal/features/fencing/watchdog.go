@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/linux/watchdog"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -137,13 +138,13 @@ func (w *watchdogPart) countBoot() {
 	w.Problems.Check(callWatchdogBudget, levels.ProblemStateUnwritable, err)
 	w.hasResets = budget.Resets > 0
 	if budget.Until > now && (isNew || !w.Startup.IsRestored) {
-		w.Push(levels.ResetsCounted{Resets: budget.Resets, Until: budget.Until})
+		w.Push(machine.ResetsCounted{Resets: budget.Resets, Until: budget.Until})
 	}
 }
 
 // noteUnlock takes an unlock for the operator's word that the cause of the resets is gone.
 func (w *watchdogPart) noteUnlock(request *core.Request, response core.Response) {
-	event, ok := request.Event.(levels.OperationRequested)
+	event, ok := request.Event.(machine.OperationRequested)
 	if ok && event.Kind == levels.OperationQualify && !event.DryRun && response.Err == nil {
 		w.forgetResets()
 	}

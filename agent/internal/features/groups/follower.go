@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/grouping"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -127,14 +128,14 @@ func (p *follower) follow(now levels.Instant) {
 	}
 }
 
-func (p *follower) ask(request levels.OperationRequested) {
+func (p *follower) ask(request machine.OperationRequested) {
 	p.isAsking, p.stopsAlone = true, request.Kind == levels.OperationShutdown && !p.machine.IsOfAll
-	machine := p.machine
+	asked := p.machine
 	p.Tasks.Run(failureDelay, func(ctx context.Context) tasks.Result {
 		id, _, err := p.Operations.StartOn(ctx, "", request)
 
 		return func() {
-			if p.isAsking = false; machine != p.machine {
+			if p.isAsking = false; asked != p.machine {
 				return
 			}
 			p.retryAt = max(p.retryAt, p.Clock().Add(refusalDelay))
@@ -162,13 +163,13 @@ func (p *follower) followAll(now levels.Instant) {
 	}
 }
 
-func (p *follower) noteResult(now levels.Instant, action levels.Action) {
+func (p *follower) noteResult(now levels.Instant, action machine.Action) {
 	switch action := action.(type) {
-	case levels.ReportOperationStarted:
+	case machine.ReportOperationStarted:
 		p.broken = ""
-	case levels.ReportFailed:
+	case machine.ReportFailed:
 		p.broken = action.Participant.Name + ": " + action.Participant.Reason
-	case levels.ReportOperationFinished:
+	case machine.ReportOperationFinished:
 		if op := &action.Operation; op.Result == levels.ResultFailed && op.Kind != levels.OperationSwitchover {
 			p.noteFailure(now, op)
 		}

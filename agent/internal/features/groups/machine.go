@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/decide/grouping"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Client takes part in the sequences of the default group like a service, so that an operation ends only when the groups have followed.
@@ -50,12 +51,12 @@ func Add(h *host.Host) {
 }
 
 // running returns the operation in progress as a request. After a shutdown, that is the shutdown.
-func running(h *host.Host) levels.OperationRequested {
+func running(h *host.Host) machine.OperationRequested {
 	view, _ := lists.Find(h.View.Operations, core.IsRunning)
 	if view.Kind != levels.OperationShutdown && !h.View.State.HasLeft() {
-		return levels.OperationRequested{Kind: view.Kind}
+		return machine.OperationRequested{Kind: view.Kind}
 	}
-	request := levels.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: grouping.ByMachine}
+	request := machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: grouping.ByMachine}
 	saved := h.Levels.Save()
 	if op := saved.Operation; op != nil {
 		request.Mode, request.Reason, request.Force, request.CallbacksOnly = op.Mode, op.Reason, op.Forced, op.CallbacksOnly
@@ -70,13 +71,13 @@ func running(h *host.Host) levels.OperationRequested {
 }
 
 // namesAll reports whether a shutdown has the reason that a coordinator gives it.
-func namesAll(shutdown levels.OperationRequested) bool {
+func namesAll(shutdown machine.OperationRequested) bool {
 	return (&levels.RunRecord{OperationReason: shutdown.Reason}).ClusterOperation() == levels.OperationClusterShutdown
 }
 
 // publishHealth tells the groups the state of what belongs to the node.
 func (p *machinePart) publishHealth() {
-	var next levels.ChecksObserved
+	var next machine.ChecksObserved
 	entries := p.Config().OfNode
 	checks := lists.Map(entries.Checks, func(check config.HealthCheck) string { return check.Name })
 	if next.NodeHealth, next.Checks = p.Levels.NodeHealth(entries.Units, checks); !reflect.DeepEqual(p.Family.Health.Swap(&next), &next) {
@@ -90,7 +91,7 @@ func (p *machinePart) publish() {
 	entry := p.Register.Stored().Locks[p.Self()]
 	isForgotten := entry.IsLocked && entry.Overrides(agreed.LocalLock{IsLocked: !p.View.Qualified, Seen: durable.LockVersion})
 	if p.stall.IsLasting && !operation.Force && !operation.KeepVoting && !namesAll(operation) { // the groups may use the node meanwhile
-		operation, isForgotten = levels.OperationRequested{}, isForgotten && operation.Kind != levels.OperationDisqualify
+		operation, isForgotten = machine.OperationRequested{}, isForgotten && operation.Kind != levels.OperationDisqualify
 	}
 	next := grouping.Machine{
 		IsLocked:  !p.View.Qualified || isForgotten && operation.Kind != levels.OperationQualify || operation.Kind == levels.OperationDisqualify,
@@ -126,7 +127,7 @@ func (p *machinePart) follow(now levels.Instant) {
 
 // answer ends the open invocation when all groups have followed, or one has failed to. Only a disqualify can be undone.
 func (p *machinePart) answer(members []host.Member) {
-	machine, done := *p.Family.Machine.Load(), levels.CallbackDone{Tag: p.open, Client: Client, OK: true}
+	whole, done := *p.Family.Machine.Load(), machine.CallbackDone{Tag: p.open, Client: Client, OK: true}
 	mayFail := p.View.Run != nil && p.View.Run.Sequence == levels.Disqualify && slices.ContainsFunc(p.View.Operations, core.IsRunning)
 	for _, m := range members {
 		var instance *grouping.Instance
@@ -138,8 +139,8 @@ func (p *machinePart) answer(members []host.Member) {
 
 			continue
 		}
-		done.OK = done.OK && grouping.HasFollowed(machine, *instance)
-		if why := grouping.Failure(machine, *instance); mayFail && why != "" {
+		done.OK = done.OK && grouping.HasFollowed(whole, *instance)
+		if why := grouping.Failure(whole, *instance); mayFail && why != "" {
 			done.Message = "group " + m.Name + ": " + why
 		}
 	}
@@ -167,7 +168,7 @@ func shutdownFailures(members []host.Member) string {
 // register may repeat the registrations of an earlier process, which the levels then refuse.
 func (p *machinePart) register() {
 	if !p.isRegistered {
-		p.Push(levels.ClientVanished{Client: Client})
+		p.Push(machine.ClientVanished{Client: Client})
 
 		return
 	}
@@ -178,18 +179,18 @@ func (p *machinePart) register() {
 		if sequence == levels.Disqualify {
 			registration.OnFailure = levels.PolicyAbort
 		}
-		p.Push(levels.Registered{Registration: registration})
+		p.Push(machine.Registered{Registration: registration})
 	}
 }
 
-func (p *machinePart) noteCall(_ levels.Instant, action levels.Action) {
-	if call, isCall := action.(levels.Invoke); isCall && call.Registration.Client == Client {
+func (p *machinePart) noteCall(_ levels.Instant, action machine.Action) {
+	if call, isCall := action.(machine.Invoke); isCall && call.Registration.Client == Client {
 		p.open = call.Tag
 	}
 }
 
 func (p *machinePart) noteLoss(request *core.Request, _ core.Response) {
-	if _, isLost := request.Event.(levels.BusLost); isLost {
+	if _, isLost := request.Event.(machine.BusLost); isLost {
 		p.isRegistered = false
 	}
 }

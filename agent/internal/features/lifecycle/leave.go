@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // leavePart holds a shutdown that is complete but for the vote of this node. Without that vote the master might lose
@@ -17,7 +18,7 @@ type leavePart struct {
 	*Feature
 
 	// pending is nil if no such shutdown waits.
-	pending *levels.LeaveCluster
+	pending *machine.LeaveCluster
 	// votesFor is the master that needs the vote; leaveAt is the time at which the node leaves anyway.
 	votesFor levels.NodeID
 	leaveAt  levels.Instant
@@ -29,7 +30,7 @@ type leavePart struct {
 const leaveLeases = 4
 
 // endShutdown ends a shutdown, at once or when the vote is no longer needed.
-func (f *Feature) endShutdown(action levels.LeaveCluster) {
+func (f *Feature) endShutdown(action machine.LeaveCluster) {
 	if f.Network() == nil {
 		f.leave.leaveElection(action)
 
@@ -44,7 +45,7 @@ func (f *Feature) endShutdown(action levels.LeaveCluster) {
 }
 
 // begin makes a shutdown pending. It returns false if one is pending already, or the node is leaving.
-func (p *leavePart) begin(action levels.LeaveCluster) bool {
+func (p *leavePart) begin(action machine.LeaveCluster) bool {
 	if p.pending != nil && (action.Mode == levels.ModeNoboot || action.IsUrgent) { // the shutdown was canceled, or forced
 		p.pending.Mode, p.pending.Reason, p.pending.IsUrgent = action.Mode, action.Reason, action.IsUrgent
 	}
@@ -121,7 +122,7 @@ func (p *leavePart) endWhenFree() {
 	p.leaveElection(action)
 }
 
-func (p *leavePart) leaveElection(action levels.LeaveCluster) {
+func (p *leavePart) leaveElection(action machine.LeaveCluster) {
 	p.Role.LeaveElection()
 	if p.Facts.IsLeaving {
 		return

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -53,11 +54,11 @@ func New(h *host.Host, ports Ports) *Feature {
 // Announce records that logind has announced a shutdown.
 func (f *Feature) Announce(mode levels.Mode) { f.shutdown.handleAnnounced(mode) }
 
-func (f *Feature) perform(_ levels.Instant, action levels.Action) {
+func (f *Feature) perform(_ levels.Instant, action machine.Action) {
 	switch action := action.(type) {
-	case levels.LeaveCluster:
+	case machine.LeaveCluster:
 		f.endShutdown(action)
-	case levels.ReportOperationStarted:
+	case machine.ReportOperationStarted:
 		if action.Operation.Kind == levels.OperationStart {
 			f.Role.Restart()
 			f.leave.cancel()

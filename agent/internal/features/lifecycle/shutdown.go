@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -69,7 +70,7 @@ func (f *Feature) cancelShutdown(found systemState) {
 	f.leave.stayUp()
 	f.Role.ResumeUnmount()
 	if f.View.State == levels.StateShuttingDown || f.View.State == levels.StateLeaving {
-		f.Push(levels.OperationRequested{
+		f.Push(machine.OperationRequested{
 			Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: "logind", Reason: reasonShutdownCanceled,
 		})
 	}
@@ -124,7 +125,7 @@ func (s *shutdownPart) follow(now levels.Instant) {
 		s.releaseInhibitor()
 	default:
 		s.waiting = true
-		s.PushThen(levels.OperationRequested{
+		s.PushThen(machine.OperationRequested{
 			Kind: levels.OperationShutdown, Mode: s.mode, By: "logind", Reason: "the operating system announced its shutdown",
 		}, s.handleReply)
 	}
@@ -139,7 +140,7 @@ func (s *shutdownPart) endVainWait() {
 		return !node.Self && node.Eligible && node.Alive && node.State == levels.StateUp
 	}) {
 		s.hasEndedWait = true
-		s.Push(levels.OperationRequested{Kind: levels.OperationShutdown, Mode: s.mode, By: "logind"})
+		s.Push(machine.OperationRequested{Kind: levels.OperationShutdown, Mode: s.mode, By: "logind"})
 	}
 }
 
@@ -194,7 +195,7 @@ func (s *shutdownPart) callRelease() {
 
 // leaveAndEnd leaves the cluster and then ends the node, unless logind or systemd does that. After noboot the agent keeps
 // running and waits for a start.
-func (s *shutdownPart) leaveAndEnd(action levels.LeaveCluster, then func()) {
+func (s *shutdownPart) leaveAndEnd(action machine.LeaveCluster, then func()) {
 	s.mode, s.Facts.HasLeft, s.Facts.IsLeaving = action.Mode, true, true
 	end := s.prepareEnding(action)
 	call := tasks.Call{Name: callLeave, Timeout: endTimeout, Then: func(err error) {
@@ -222,7 +223,7 @@ func (s *shutdownPart) leaveAndEnd(action levels.LeaveCluster, then func()) {
 const callEnd = "ending"
 
 // endWithoutLeaving ends a node whose units do not stop. The node keeps its lease while the operating system shuts down.
-func (s *shutdownPart) endWithoutLeaving(action levels.LeaveCluster) {
+func (s *shutdownPart) endWithoutLeaving(action machine.LeaveCluster) {
 	if end := s.prepareEnding(action); end != nil {
 		s.Units.IsSystemEnding = true
 		s.Tasks.Call(tasks.Call{Name: callEnd, Timeout: endTimeout}, end)
@@ -230,7 +231,7 @@ func (s *shutdownPart) endWithoutLeaving(action levels.LeaveCluster) {
 }
 
 // prepareEnding returns the task that ends the node, or nil if the node stays up or is already ending.
-func (s *shutdownPart) prepareEnding(action levels.LeaveCluster) func(context.Context) error {
+func (s *shutdownPart) prepareEnding(action machine.LeaveCluster) func(context.Context) error {
 	if action.Mode == levels.ModeNoboot || s.Units.IsSystemEnding {
 		return nil
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/migration"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // pollInterval is short, because clients wait for what follows.
@@ -144,7 +145,7 @@ func (f *Feature) stop(ctx context.Context, unit string) error {
 	)
 	defer func() {
 		for _, h := range interrupted {
-			_ = h.Tasks.Do(context.WithoutCancel(ctx), func() { h.Push(levels.InterruptionObserved{}) }) // fails only at the exit
+			_ = h.Tasks.Do(context.WithoutCancel(ctx), func() { h.Push(machine.InterruptionObserved{}) }) // fails only at the exit
 		}
 	}()
 	for _, h := range f.loops() {
@@ -153,7 +154,7 @@ func (f *Feature) stop(ctx context.Context, unit string) error {
 				return service.Unit, service.Wanted && slices.Contains(f.record.Load().Running, service.Unit)
 			})
 			if len(own) > 0 {
-				h.Push(levels.InterruptionObserved{Active: true, Units: own})
+				h.Push(machine.InterruptionObserved{Active: true, Units: own})
 			}
 
 			return own

@@ -9,13 +9,14 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/liveness"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 type feature struct {
 	*host.Host
 
 	// sent is what the machine has received from this process, if hasSent is set.
-	sent    []levels.NodeObservation
+	sent    []machine.NodeObservation
 	hasSent bool
 	// seenStatus and seenGossip change when it may have changed.
 	seenStatus *levels.Status
@@ -38,16 +39,16 @@ func (w *feature) follow(levels.Instant) {
 		return
 	}
 	w.seenStatus, w.seenGossip = status, w.Roster.GossipVersion()
-	var nodes []levels.NodeObservation
+	var nodes []machine.NodeObservation
 	cluster := w.Roster.Cluster()
 	for i := range status.Nodes {
 		if node := &status.Nodes[i]; !node.Self && !node.Witness {
 			nodes = append(nodes, observeNode(node, cluster.Find(node.Node)))
 		}
 	}
-	event := levels.NodesObserved{LossDelay: w.Config().Mastership.Lease}
+	event := machine.NodesObserved{LossDelay: w.Config().Mastership.Lease}
 	event.IsComplete = !w.hasSent ||
-		!slices.EqualFunc(nodes, w.sent, func(a, b levels.NodeObservation) bool { return a.Node == b.Node && a.Address == b.Address })
+		!slices.EqualFunc(nodes, w.sent, func(a, b machine.NodeObservation) bool { return a.Node == b.Node && a.Address == b.Address })
 	for i, node := range nodes {
 		if event.IsComplete || node != w.sent[i] {
 			event.Nodes = append(event.Nodes, node)
@@ -61,10 +62,10 @@ func (w *feature) follow(levels.Instant) {
 
 // observeNode describes another node as the status shows it. The record may be newer, and nothing would correct a change in it that ends
 // before the next status. The address omits the port, which is that of the agent.
-func observeNode(node *levels.NodeView, record *roster.Node) levels.NodeObservation {
+func observeNode(node *levels.NodeView, record *roster.Node) machine.NodeObservation {
 	boot := record.Gossip.Incarnation
 	address, _, _ := net.SplitHostPort(node.Address) // the configuration has checked it
-	observed := levels.NodeObservation{PeerChange: levels.PeerChange{Node: node.Node, Address: address, Event: levels.PeerLost}}
+	observed := machine.NodeObservation{PeerChange: levels.PeerChange{Node: node.Node, Address: address, Event: levels.PeerLost}}
 	if node.Alive && !node.OtherCluster {
 		observed.Event, observed.Boot, observed.IsUnconfirmed = levels.PeerJoined, boot, record.Verdict < liveness.Answering
 

@@ -20,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/explain/eventlog"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -76,7 +77,7 @@ func (c *clusterOpsPart) abortOrphanedShutdown(now levels.Instant) {
 		c.abortAt = now.Add(host.AbandonDelay)
 	case now >= c.abortAt:
 		c.abortAt = now.Add(clusterOpsInterval) // the request is refused while the boot log cannot be written
-		c.Push(levels.AbortRequested{Sequence: levels.Shut})
+		c.Push(machine.AbortRequested{Sequence: levels.Shut})
 	}
 }
 
@@ -96,7 +97,7 @@ func clusterOpsConfig(c config.Config) clusterops.Config {
 }
 
 // requestPermit requests a permit for an operation, unless this node would refuse the operation.
-func (f *Feature) requestPermit(now levels.Instant, next queuedEvent, request levels.OperationRequested) {
+func (f *Feature) requestPermit(now levels.Instant, next queuedEvent, request machine.OperationRequested) {
 	next.permitRequestID = f.permits.nextID()
 	try := request
 	try.DryRun, try.ClusterSummary = true, f.clusterSummary(request, next.obstacles)
@@ -116,7 +117,7 @@ func (f *Feature) requestPermit(now levels.Instant, next queuedEvent, request le
 }
 
 // requestClusterOperation gets the permit for an operation on the whole cluster, unless that would be refused or needs none.
-func (f *Feature) requestClusterOperation(now levels.Instant, next queuedEvent, request levels.OperationRequested) {
+func (f *Feature) requestClusterOperation(now levels.Instant, next queuedEvent, request machine.OperationRequested) {
 	needsPermit := !request.DryRun && !request.Cancels && !isForcedShutdownOfAll(request)
 	if f.clusterOps.machine != nil && needsPermit && f.checkLastSwitchover(now, next) == nil {
 		try := request
@@ -134,7 +135,7 @@ func (f *Feature) requestClusterOperation(now levels.Instant, next queuedEvent, 
 }
 
 // startClusterOperation answers a request for an operation on the whole cluster.
-func (f *Feature) startClusterOperation(now levels.Instant, next queuedEvent, request levels.OperationRequested) {
+func (f *Feature) startClusterOperation(now levels.Instant, next queuedEvent, request machine.OperationRequested) {
 	var given core.Response
 	if f.clusterOps.machine == nil {
 		given.Err = fmt.Errorf(advice.NoClusterToOperate, request.Kind, core.ErrNoCluster)
@@ -144,7 +145,7 @@ func (f *Feature) startClusterOperation(now levels.Instant, next queuedEvent, re
 		number := f.clusterOps.nextNumber(now)
 		f.sendClusterState(now)
 		result := f.stepClusterOps(now, clusterops.ClusterOperationRequested{Request: request, Number: number, Survey: next.survey})
-		given = core.Response{Result: levels.Result{ID: uint64(result.Number), Plan: result.Plan}, Err: result.Err}
+		given = core.Response{Result: machine.Result{ID: uint64(result.Number), Plan: result.Plan}, Err: result.Err}
 	}
 	if !errors.Is(given.Err, levels.ErrTryAgain) {
 		f.responses.add(next.idempotencyKey, given)
@@ -167,7 +168,7 @@ func (f *Feature) checkLastSwitchover(now levels.Instant, next queuedEvent) erro
 	if len(next.obstacles) == 0 {
 		return nil
 	}
-	try := levels.OperationRequested{Kind: levels.OperationSwitchover, DryRun: true}
+	try := machine.OperationRequested{Kind: levels.OperationSwitchover, DryRun: true}
 	if next.survey != nil && next.survey.FollowsCheck {
 		try.Kind = levels.OperationShutdown
 	}
@@ -216,10 +217,10 @@ func (f *Feature) performClusterOps(action clusterops.Action) {
 	case clusterops.PersistPlan:
 		f.Disk.ChangeDurable(func(s *store.DurableState) { s.Plan = action.Plan })
 	case clusterops.ReportStarted:
-		f.Publisher.AddUrgent(levels.ReportOperationStarted{Operation: action.Operation})
+		f.Publisher.AddUrgent(machine.ReportOperationStarted{Operation: action.Operation})
 		f.Journal.Note(eventlog.OfOperation(f.Self(), action.Operation, action.Operation.By))
 	case clusterops.ReportFinished:
-		f.Publisher.AddUrgent(levels.ReportOperationFinished{Operation: action.Operation})
+		f.Publisher.AddUrgent(machine.ReportOperationFinished{Operation: action.Operation})
 	case clusterops.Log:
 		f.Journal.Log(journal.ClusterOperation, "topic", "turn", "text", action.Text)
 	}

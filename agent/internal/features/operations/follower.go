@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/explain/eventlog"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -59,7 +60,7 @@ func (r *remotePart) track(view levels.OperationView, follow tracker, onEnd func
 	now := r.Clock()
 	view.ID, view.Started, view.Step = r.clusterOps.nextNumber(now), now, "about to begin"
 	r.list = append(r.list, view)
-	r.Publisher.AddUrgent(levels.ReportOperationStarted{Operation: view})
+	r.Publisher.AddUrgent(machine.ReportOperationStarted{Operation: view})
 	r.Journal.Note(eventlog.OfOperation(view.Node, view, view.By+" on "+string(r.Self())))
 	id := view.ID
 	r.Tasks.Run(followLimit, func(ctx context.Context) tasks.Result {
@@ -105,7 +106,7 @@ func (r *remotePart) update(view levels.OperationView) {
 	if core.IsRunning(view) {
 		return
 	}
-	r.Publisher.AddUrgent(levels.ReportOperationFinished{Operation: view})
+	r.Publisher.AddUrgent(machine.ReportOperationFinished{Operation: view})
 	if len(r.list)-openRemoteOperations(r.list) > maxFinishedRemote {
 		first := slices.IndexFunc(r.list, func(o levels.OperationView) bool { return !core.IsRunning(o) })
 		r.list = slices.Delete(r.list, first, first+1)

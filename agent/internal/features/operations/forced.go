@@ -5,17 +5,18 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // A forced shutdown of all nodes is what a UPS runs, so it must end this node whatever else has failed. The master coordinates it if it
 // can, because only its order lets the replicas have the last write. Otherwise this node does.
 
-func isForcedShutdownOfAll(operation levels.OperationRequested) bool {
+func isForcedShutdownOfAll(operation machine.OperationRequested) bool {
 	return operation.Force && operation.Kind == levels.OperationClusterShutdown
 }
 
 // forceShutdown tries a second master, because the first one may have lost its power just now.
-func (f *Feature) forceShutdown(ctx context.Context, operation levels.OperationRequested) (levels.OperationID, []string, error) {
+func (f *Feature) forceShutdown(ctx context.Context, operation machine.OperationRequested) (levels.OperationID, []string, error) {
 	if f.Config().ClusterOfOne() {
 		operation.Kind, operation.Reason = levels.OperationShutdown, levels.ClusterReason(operation.Kind, operation.Reason)
 
@@ -42,7 +43,7 @@ func (f *Feature) forceShutdown(ctx context.Context, operation levels.OperationR
 // takeOverShutdown continues a forced shutdown of all nodes that has ended on the master while this node still runs. It returns the
 // result to show for the master's operation.
 func (f *Feature) takeOverShutdown(
-	ctx context.Context, operation levels.OperationRequested, result levels.OperationResult, reason string,
+	ctx context.Context, operation machine.OperationRequested, result levels.OperationResult, reason string,
 ) (levels.OperationResult, string) {
 	if !isForcedShutdownOfAll(operation) || result == levels.ResultRunning || f.Status().State.HasLeft() {
 		return result, reason

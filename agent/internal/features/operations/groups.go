@@ -14,10 +14,11 @@ import (
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // checkGroups lets the groups refuse an operation of their machine, and returns their lines of its plan. They follow it by themselves.
-func (f *Feature) checkGroups(ctx context.Context, operation levels.OperationRequested) (plan []string, _ error) {
+func (f *Feature) checkGroups(ctx context.Context, operation machine.OperationRequested) (plan []string, _ error) {
 	if f.Group != "" && operation.Kind == levels.OperationQualify && f.Family.Machine.Load().IsLocked {
 		return nil, fmt.Errorf("%v: %w: the whole machine is locked; request it without a group", operation.Kind, levels.ErrRefused)
 	}
@@ -27,7 +28,7 @@ func (f *Feature) checkGroups(ctx context.Context, operation levels.OperationReq
 	if operation.Kind == levels.OperationRollingReboot {
 		return nil, f.checkGroupsForReboot(operation.Force)
 	}
-	try := levels.OperationRequested{Kind: operation.Kind, Force: operation.Force, By: operation.By, DryRun: true}
+	try := machine.OperationRequested{Kind: operation.Kind, Force: operation.Force, By: operation.By, DryRun: true}
 	isLock := operation.Kind == levels.OperationDisqualify
 	if operation.Kind == levels.OperationShutdown || operation.Kind == levels.OperationClusterShutdown {
 		try.Mode = levels.ModeNoboot

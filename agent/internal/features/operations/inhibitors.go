@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 type inhibitorsResponse struct {
@@ -21,7 +22,7 @@ type inhibitorsResponse struct {
 
 // checkInhibitors returns an error if a process holds a shutdown inhibitor and the operation would end the operating system.
 // For an operation on the whole cluster it asks every node. A node that does not answer has no inhibitor.
-func (f *Feature) checkInhibitors(ctx context.Context, operation levels.OperationRequested) error {
+func (f *Feature) checkInhibitors(ctx context.Context, operation machine.OperationRequested) error {
 	var others []levels.NodeID
 	if operation.Kind.OfCluster() {
 		cluster, err := f.Roster.Fetch(ctx)

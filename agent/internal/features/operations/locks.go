@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/internal/decide/nodelock"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -218,7 +219,7 @@ func (p *lockPart) follow(entry agreed.Lock) {
 	if last, hasFailed := p.failedLock(); hasFailed && entry.IsLocked && p.Clock() < last.Ended.Add(relockDelay) {
 		return
 	}
-	request := levels.OperationRequested{Kind: levels.OperationQualify, By: levels.ByClusterState, Reason: "this node has missed the change"}
+	request := machine.OperationRequested{Kind: levels.OperationQualify, By: levels.ByClusterState, Reason: "this node has missed the change"}
 	if entry.IsLocked {
 		request.Kind, request.Force = levels.OperationDisqualify, true
 	}

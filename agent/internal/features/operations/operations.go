@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Feature implements host.Operations.
@@ -77,11 +78,11 @@ func New(h *host.Host, system port.System, prober addressunit.Prober) *Feature {
 	return f
 }
 
-func (f *Feature) perform(now levels.Instant, action levels.Action) {
+func (f *Feature) perform(now levels.Instant, action machine.Action) {
 	switch action := action.(type) {
-	case levels.RequestSwitchover:
+	case machine.RequestSwitchover:
 		f.recovery.requestSwitchover(action)
-	case levels.ReportOperationFinished:
+	case machine.ReportOperationFinished:
 		if operation := &action.Operation; f.clusterOps.machine != nil {
 			f.sendClusterState(now)
 			f.stepClusterOps(now, clusterops.OperationEnded{Number: operation.ID, Result: operation.Result, Error: operation.Error})

@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -35,7 +36,7 @@ type busyResponse struct {
 }
 
 // acquirePermit writes the permit of an operation into the cluster state, and then lets the operation begin.
-func (f *Feature) acquirePermit(id clusterops.RequestID, request levels.OperationRequested) {
+func (f *Feature) acquirePermit(id clusterops.RequestID, request machine.OperationRequested) {
 	f.Tasks.Run(acquireTimeout, func(ctx context.Context) tasks.Result {
 		state, err := f.writePermit(ctx, request)
 
@@ -77,7 +78,7 @@ func (f *Feature) othersCanElect() bool {
 
 func (f *Feature) beginPermitted(id clusterops.RequestID) {
 	next := f.permits.take(id)
-	if request, _ := next.Event.(levels.OperationRequested); request.Kind.OfCluster() {
+	if request, _ := next.Event.(machine.OperationRequested); request.Kind.OfCluster() {
 		f.startClusterOperation(f.Clock(), next, request)
 	} else {
 		f.Post(next.pack())
@@ -94,7 +95,7 @@ func (f *Feature) beginWithoutRecord(id clusterops.RequestID, why string) {
 
 // beginSaved saves a lock on this node before it begins.
 func (f *Feature) beginSaved(id clusterops.RequestID) {
-	request, _ := f.permits.waiting[id].Event.(levels.OperationRequested)
+	request, _ := f.permits.waiting[id].Event.(machine.OperationRequested)
 	f.locks.saveAhead(request.Kind, func(err error) {
 		if err != nil {
 			f.rejectRequest(id, err)
@@ -111,7 +112,7 @@ func (f *Feature) rejectRequest(id clusterops.RequestID, err error) {
 }
 
 // writePermit returns the state in which the operation has the permit.
-func (f *Feature) writePermit(ctx context.Context, request levels.OperationRequested) (agreed.State, error) {
+func (f *Feature) writePermit(ctx context.Context, request machine.OperationRequested) (agreed.State, error) {
 	release, err := f.Register.AllowCaretaker(ctx)
 	if err != nil {
 		return agreed.State{}, err
@@ -205,15 +206,15 @@ func (f *Feature) OwnText() string {
 }
 
 // requestedOperation returns an operation that waits for a permit or for the next batch.
-func (f *Feature) requestedOperation() (levels.OperationRequested, bool) {
+func (f *Feature) requestedOperation() (machine.OperationRequested, bool) {
 	waiting := lists.Map(slices.Collect(maps.Values(f.permits.waiting)), queuedEvent.pack)
 	for _, next := range slices.Concat(waiting, f.Queue) {
-		if request, ok := next.Event.(levels.OperationRequested); ok && !request.DryRun {
+		if request, ok := next.Event.(machine.OperationRequested); ok && !request.DryRun {
 			return request, true
 		}
 	}
 
-	return levels.OperationRequested{}, false
+	return machine.OperationRequested{}, false
 }
 
 // permitPart holds the requests of this node that wait for a permit.

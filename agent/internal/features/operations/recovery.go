@@ -21,6 +21,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/reach"
 	"github.com/cssc-ha/cssc/internal/decide/takeover"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // recoveryPart connects the recovery of the machine with the other nodes, and describes its delays.
@@ -28,7 +29,7 @@ type recoveryPart struct {
 	*Feature
 
 	// peers is what the machine received last, if hasSent is set. source is what they were computed from.
-	peers      []levels.Peer
+	peers      []machine.Peer
 	source     peerSource
 	hasSent    bool
 	dampingEnd timers.TimeOfDay
@@ -59,7 +60,7 @@ func (r *recoveryPart) follow(levels.Instant) {
 	if r.Startup.MustResume() || r.hasSent && source == r.source && !source.isUrgent {
 		return
 	}
-	var peers []levels.Peer
+	var peers []machine.Peer
 	if view.Role == levels.RoleMaster || source.isUrgent {
 		peers = recoveryPeers(r.Roster.Cluster())
 	}
@@ -68,7 +69,7 @@ func (r *recoveryPart) follow(levels.Instant) {
 		takeover.MarkClaimants(peers, r.claimant)
 	}
 	if !r.hasSent || !reflect.DeepEqual(peers, r.peers) {
-		r.Push(levels.PeersObserved{Peers: peers})
+		r.Push(machine.PeersObserved{Peers: peers})
 	}
 	r.peers, r.source, r.hasSent = peers, source, true
 }
@@ -79,7 +80,7 @@ func (r *recoveryPart) plansMove() bool {
 }
 
 // recoveryPeers describes the other eligible nodes. It omits the texts of their faults, which would fill the boot log.
-func recoveryPeers(cluster *roster.Cluster) (peers []levels.Peer) {
+func recoveryPeers(cluster *roster.Cluster) (peers []machine.Peer) {
 	nodes := cluster.Nodes
 	self := slices.IndexFunc(nodes, func(node roster.Node) bool { return node.Self })
 	for i := range nodes {
@@ -89,7 +90,7 @@ func recoveryPeers(cluster *roster.Cluster) (peers []levels.Peer) {
 		}
 		obstacles := cluster.Takeover.Obstacles(node.NodeView, takeover.Evidence{}).For(takeover.Forced)
 		besideFile := slices.DeleteFunc(slices.Clone(obstacles), func(o takeover.Obstacle) bool { return o.Kind == levels.ProblemConfigDiffers })
-		other := levels.Peer{
+		other := machine.Peer{
 			Node: node.Node, CanTakeOver: len(obstacles) == 0 && node.Answers(), IsPreferred: i < self, Standing: node.Gossip.Standing,
 			IsLastResort:   obstacles.IsOnly(levels.ProblemConfigDiffers),
 			IsInitializing: besideFile.IsOnly(levels.ProblemWrongState) && node.State == levels.StateInitializing,
@@ -104,14 +105,14 @@ func recoveryPeers(cluster *roster.Cluster) (peers []levels.Peer) {
 }
 
 // requestSwitchover requests a switchover like an operator would, with the same checks and the same permit.
-func (r *recoveryPart) requestSwitchover(request levels.RequestSwitchover) {
-	operation := levels.OperationRequested{Kind: levels.OperationSwitchover, To: request.To, By: request.By, Reason: request.Reason}
+func (r *recoveryPart) requestSwitchover(request machine.RequestSwitchover) {
+	operation := machine.OperationRequested{Kind: levels.OperationSwitchover, To: request.To, By: request.By, Reason: request.Reason}
 	r.Tasks.Run(peer.RequestTimeout, func(ctx context.Context) tasks.Result {
 		_, _, err := r.Start(ctx, operation)
 
 		return func() {
 			if err != nil {
-				r.Push(levels.SwitchoverRefused{})
+				r.Push(machine.SwitchoverRefused{})
 			}
 			if request.By == levels.ByFailedMember {
 				err = problems.Wrap(err, "no other node takes over although "+request.Reason)

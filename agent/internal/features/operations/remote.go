@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // requestTries is the number of tries of a request for an operation. All of them together end before a call on the bus times out.
@@ -21,7 +22,7 @@ const requestTries = 3
 
 // StartOn is agent.Agent.OperationOn.
 func (f *Feature) StartOn(
-	ctx context.Context, node levels.NodeID, operation levels.OperationRequested,
+	ctx context.Context, node levels.NodeID, operation machine.OperationRequested,
 ) (levels.OperationID, []string, error) {
 	switch status := f.Status(); {
 	case node != "" || status == nil:
@@ -52,7 +53,7 @@ func (f *Feature) StartOn(
 
 // forward requests an operation of another node, and follows it.
 func (f *Feature) forward(
-	ctx context.Context, node levels.NodeID, operation levels.OperationRequested,
+	ctx context.Context, node levels.NodeID, operation machine.OperationRequested,
 ) (levels.OperationID, []string, error) {
 	if status := f.Status(); status != nil && openRemoteOperations(status.Operations) >= maxRemote {
 		return 0, nil, fmt.Errorf("%s: %w: %d operations on other nodes are followed already", operation.Kind, levels.ErrBusy, maxRemote)
@@ -86,7 +87,7 @@ func openRemoteOperations(operations []levels.OperationView) int {
 // requestRemote repeats a request until the node responds. All repetitions have the same key, so that the node starts
 // one operation. part means that it belongs to a cluster-wide operation that this node coordinates.
 func (f *Feature) requestRemote(
-	ctx context.Context, node levels.NodeID, operation levels.OperationRequested, part bool,
+	ctx context.Context, node levels.NodeID, operation machine.OperationRequested, part bool,
 ) (operationResponse, error) {
 	request := operationRequest{
 		Kind: operation.Kind, Mode: operation.Mode, To: operation.To, Force: operation.Force, Reason: operation.Reason,
@@ -191,7 +192,7 @@ func (f *Feature) handleOperation(ctx context.Context, from levels.NodeID, recei
 	if received.Part {
 		r.coordinator = from
 	}
-	id, plan, err := f.operate(ctx, levels.OperationRequested{
+	id, plan, err := f.operate(ctx, machine.OperationRequested{
 		Kind: received.Kind, Mode: received.Mode, To: received.To, Force: received.Force, Reason: received.Reason,
 		By: fmt.Sprintf("%s on %s", received.By, from), KeepVoting: received.KeepVoting, DryRun: received.DryRun,
 		AwaitsMaster: received.AwaitsMaster && received.Part, Unit: received.Unit, Cancels: received.Cancels,

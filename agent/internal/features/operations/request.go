@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/takeover"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -52,12 +53,12 @@ func (q queuedEvent) pack() core.Request {
 }
 
 // Start is agent.Agent.Operation.
-func (f *Feature) Start(ctx context.Context, operation levels.OperationRequested) (levels.OperationID, []string, error) {
+func (f *Feature) Start(ctx context.Context, operation machine.OperationRequested) (levels.OperationID, []string, error) {
 	return f.operate(ctx, operation, origin{})
 }
 
 // operate is Start for any origin.
-func (f *Feature) operate(ctx context.Context, operation levels.OperationRequested, from origin) (levels.OperationID, []string, error) {
+func (f *Feature) operate(ctx context.Context, operation machine.OperationRequested, from origin) (levels.OperationID, []string, error) {
 	if operation.Cancels {
 		result, err := f.Ask(ctx, core.Request{Event: operation, Data: from})
 
@@ -106,7 +107,7 @@ func (f *Feature) stopping(ctx context.Context) bool {
 func (f *Feature) admit(now levels.Instant, batch []core.Request) []core.Request {
 	kept := make([]core.Request, 0, len(batch))
 	for i := range batch {
-		operation, isOperation := batch[i].Event.(levels.OperationRequested)
+		operation, isOperation := batch[i].Event.(machine.OperationRequested)
 		if !isOperation {
 			kept = append(kept, batch[i])
 
@@ -125,7 +126,7 @@ func (f *Feature) admit(now levels.Instant, batch []core.Request) []core.Request
 	return kept
 }
 
-func (f *Feature) withhold(now levels.Instant, next queuedEvent, request levels.OperationRequested) bool {
+func (f *Feature) withhold(now levels.Instant, next queuedEvent, request machine.OperationRequested) bool {
 	switch {
 	case request.Kind.OfCluster():
 		f.requestClusterOperation(now, next, request)

@@ -15,6 +15,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // startPart undoes a shutdown of all nodes that has left them running. A node that is down has closed its port, and nothing can reach
@@ -51,7 +52,7 @@ func (p *startPart) handle(ctx context.Context, from levels.NodeID, _ struct{}) 
 }
 
 // startAll starts this node if it is down. The operation that it returns lasts until all nodes are up.
-func (p *startPart) startAll(ctx context.Context, operation levels.OperationRequested) (id levels.OperationID, plan []string, err error) {
+func (p *startPart) startAll(ctx context.Context, operation machine.OperationRequested) (id levels.OperationID, plan []string, err error) {
 	status := p.Status()
 	operation.IsOfAll = false
 	if status == nil || p.Config().ClusterOfOne() {
@@ -134,7 +135,7 @@ func (p *startPart) ask(c *config.Config) {
 
 		return func() {
 			if p.isAsking, p.askAt = false, 0; by != "" && p.isDownWithAll() {
-				p.Push(levels.OperationRequested{Kind: levels.OperationStart, By: by})
+				p.Push(machine.OperationRequested{Kind: levels.OperationStart, By: by})
 			}
 		}
 	})

@@ -6,14 +6,15 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/decide/takeover"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // clusterSummary describes the nodes that could take over a role, and the requested successor.
-func (f *Feature) clusterSummary(request levels.OperationRequested, answers map[levels.NodeID]takeover.Evidence) *levels.ClusterSummary {
+func (f *Feature) clusterSummary(request machine.OperationRequested, answers map[levels.NodeID]takeover.Evidence) *machine.ClusterSummary {
 	records := f.Roster.Cluster()
 	observed := &records.View
-	b := &levels.ClusterSummary{
-		Quorate: observed.Quorate, Voters: observed.Voters, VotersHeard: observed.VotersHeard, Candidates: []levels.TakeoverCandidate{},
+	b := &machine.ClusterSummary{
+		Quorate: observed.Quorate, Voters: observed.Voters, VotersHeard: observed.VotersHeard, Candidates: []machine.TakeoverCandidate{},
 	}
 	if request.AwaitsMaster {
 		b.Replicas = append(slices.Sorted(maps.Keys(f.Register.Stored().InSync)), f.unitsOfGroupCallbacks()...)
@@ -23,7 +24,7 @@ func (f *Feature) clusterSummary(request levels.OperationRequested, answers map[
 			known := answers[node.Node]
 			known.Election, known.Replicas = &records.Election, node.ReplicaObstacles
 			obstacles := records.Takeover.Obstacles(node.NodeView, known).For(f.purposeOf(request)).Problems()
-			b.Candidates = append(b.Candidates, levels.TakeoverCandidate{
+			b.Candidates = append(b.Candidates, machine.TakeoverCandidate{
 				Node: node.Node, Obstacles: levels.ProblemTexts(obstacles), Details: obstacles,
 			})
 		}
@@ -33,7 +34,7 @@ func (f *Feature) clusterSummary(request levels.OperationRequested, answers map[
 }
 
 // purposeOf says why a request needs a successor. For a role other than the master's, any successor will do.
-func (f *Feature) purposeOf(request levels.OperationRequested) takeover.Purpose {
+func (f *Feature) purposeOf(request machine.OperationRequested) takeover.Purpose {
 	switch {
 	case request.Force && request.To != "":
 		return takeover.Named

@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/clusterops"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // A rolling reboot notes which checks pass before it begins, and waits for those after each reboot. It reads the status of the nodes.
@@ -45,7 +46,7 @@ func (f *Feature) allGroups() []*host.Host {
 func checkPrefix(h *host.Host) string { return strings.TrimPrefix(h.Group+"/", "/") }
 
 // survey asks the nodes before a rolling reboot. It returns nil for any other request.
-func (f *Feature) survey(ctx context.Context, operation levels.OperationRequested) *clusterops.Survey {
+func (f *Feature) survey(ctx context.Context, operation machine.OperationRequested) *clusterops.Survey {
 	status := f.Status()
 	if operation.Kind != levels.OperationRollingReboot || status == nil || status.Role != levels.RoleMaster {
 		return nil

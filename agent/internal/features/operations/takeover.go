@@ -20,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/decide/takeover"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -47,7 +48,7 @@ type takeoverResponse struct {
 }
 
 // askSuccessors asks the nodes that could take over from this master what is in the way.
-func (f *Feature) askSuccessors(ctx context.Context, operation levels.OperationRequested) (map[levels.NodeID]takeover.Evidence, error) {
+func (f *Feature) askSuccessors(ctx context.Context, operation machine.OperationRequested) (map[levels.NodeID]takeover.Evidence, error) {
 	status, kind := f.Status(), operation.Kind
 	movesRole := kind == levels.OperationSwitchover || kind == levels.OperationDisqualify || kind == levels.OperationShutdown ||
 		kind == levels.OperationRollingReboot

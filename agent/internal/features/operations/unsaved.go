@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // unsavedDelay is how long the disk of a master must fail before it hands over, and the time between two attempts. The other nodes may use
@@ -70,7 +71,7 @@ func (u *unsavedPart) followMaster() {
 }
 
 func (u *unsavedPart) handOver(to levels.NodeID) {
-	request := levels.OperationRequested{
+	request := machine.OperationRequested{
 		Kind: levels.OperationSwitchover, To: to, By: "failed disk", Reason: "this node cannot save its state",
 	}
 	u.Tasks.Run(peer.RequestTimeout, func(ctx context.Context) tasks.Result {
@@ -89,12 +90,12 @@ func (u *unsavedPart) describe(report *host.Report) {
 
 // successor returns a node that would serve as well as this one, the vice first, or "".
 func (u *unsavedPart) successor() levels.NodeID {
-	fit := slices.DeleteFunc(recoveryPeers(u.Roster.Cluster()), func(other levels.Peer) bool {
+	fit := slices.DeleteFunc(recoveryPeers(u.Roster.Cluster()), func(other machine.Peer) bool {
 		return !other.CanTakeOver || other.Standing.IsWorseThan(u.View.Recovery.Standing)
 	})
 	if len(fit) == 0 {
 		return ""
 	}
 
-	return fit[max(0, slices.IndexFunc(fit, func(other levels.Peer) bool { return other.Node == u.View.Vice }))].Node
+	return fit[max(0, slices.IndexFunc(fit, func(other machine.Peer) bool { return other.Node == u.View.Vice }))].Node
 }

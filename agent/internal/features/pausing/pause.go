@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // pauseEndTolerance is how far the end in the status may be off, so that it is the same on all nodes and does not flicker.
@@ -54,7 +55,7 @@ func (f *Feature) follow(now levels.Instant) {
 	}
 	if isPaused != f.sent && !f.Startup.MustResume() {
 		f.sent, f.hasSent = isPaused, true
-		f.Push(levels.PauseObserved{IsPaused: isPaused})
+		f.Push(machine.PauseObserved{IsPaused: isPaused})
 	}
 	f.record()
 	if now < f.deadline() {
@@ -101,12 +102,12 @@ func (f *Feature) describe(report *host.Report) {
 	report.Pause = &levels.PauseView{
 		Master: pause.Master, By: peer.Clean(pause.By), Reason: peer.Clean(pause.Reason), Since: pause.Since.Local(), Until: until.Local(),
 	}
-	machine := f.Election.Machine
+	m := f.Election.Machine
 	switch reachable, all := levels.CountVotes(report.Nodes); {
 	case report.State.HasLeft():
 		report.Pause.Obstacle = "this node has left the cluster"
-	case f.Election.HasLease() && !machine.IsAnswered():
-		report.Pause.Obstacle = "no majority of the voters answers; " + cmp.Or(machine.WayOut(), "start the other agents or repair the network")
+	case f.Election.HasLease() && !m.IsAnswered():
+		report.Pause.Obstacle = "no majority of the voters answers; " + cmp.Or(m.WayOut(), "start the other agents or repair the network")
 	case !f.Election.HasLease() && report.Master != "" && 2*reachable <= max(all, report.Votes): // only the master knows who answers it
 		report.Pause.Obstacle = "no majority of the voters is reachable; " + fmt.Sprintf(advice.AskThere, report.Master)
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -331,7 +332,7 @@ func (p *localDataPart) startFreed(now levels.Instant) {
 	}
 	if unit := p.freed(); unit != "" && now >= p.startAt {
 		p.startAt = now.Add(time.Second)
-		p.PushThen(levels.SyncRequested{Unit: unit, EvenIfSkipped: true}, func(err error) {
+		p.PushThen(machine.SyncRequested{Unit: unit, EvenIfSkipped: true}, func(err error) {
 			if err == nil {
 				p.withheld = slices.DeleteFunc(p.withheld, func(other string) bool { return other == unit })
 			}

@@ -18,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // Feature is safe for concurrent use.
@@ -119,7 +120,7 @@ func (f *Feature) begin(requester context.Context, request startRequest, reply c
 		return
 	case isRunning:
 		what, do, f.Facts.Restarting = "restart", f.restart, request.Unit
-		f.Push(levels.InterruptionObserved{Active: true, Units: []string{request.Unit}})
+		f.Push(machine.InterruptionObserved{Active: true, Units: []string{request.Unit}})
 	}
 	f.LogRun(requester, what+" of a unit", "unit", request.Unit)
 	f.Journal.Note(f.logEntry(requester, f.Self(), request))
@@ -138,13 +139,13 @@ func (f *Feature) restart(ctx context.Context, unit string) error {
 
 	return cmp.Or(f.Tasks.Do(context.WithoutCancel(ctx), func() {
 		f.Facts.Restarting = ""
-		f.Push(levels.InterruptionObserved{})
+		f.Push(machine.InterruptionObserved{})
 	}), err)
 }
 
 // start returns when the levels have tried to start the unit. The status has the result.
 func (f *Feature) start(ctx context.Context, unit string) error {
-	if _, err := f.Ask(ctx, core.Request{Event: levels.SyncRequested{Unit: unit, EvenIfSkipped: true}}); err != nil {
+	if _, err := f.Ask(ctx, core.Request{Event: machine.SyncRequested{Unit: unit, EvenIfSkipped: true}}); err != nil {
 		return err
 	}
 	for {

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -254,11 +255,11 @@ func (p *checkPart) publish(now levels.Instant) {
 		p.logChange(now, p.tracked[i], view)
 	}
 	p.observed, p.health, p.isObserved = views, node.NodeHealth, true
-	p.Push(levels.ChecksObserved{Checks: slices.Clone(views), NodeHealth: node.NodeHealth})
+	p.Push(machine.ChecksObserved{Checks: slices.Clone(views), NodeHealth: node.NodeHealth})
 }
 
 // ofOtherGroups returns what this group must know of the others on its node.
-func (p *checkPart) ofOtherGroups() (node levels.ChecksObserved) {
+func (p *checkPart) ofOtherGroups() (node machine.ChecksObserved) {
 	if p.Group != "" {
 		return *cmp.Or(p.Family.Health.Load(), &node)
 	}

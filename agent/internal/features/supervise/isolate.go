@@ -6,7 +6,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/base/names"
-	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // isolatePart starts the levels again after "systemctl isolate multi-user.target", which stops all of them and leaves the agent
@@ -46,6 +46,6 @@ func (p *isolatePart) follow(query *resync.Query, agentStays bool) {
 		len(p.View.LostTargets) < len(query.Lost): // a sync starts what the levels know as lost
 		p.Resync.Within(resync.BusyInterval)
 	default:
-		p.PushThen(levels.SyncRequested{}, func(err error) { p.isDue, p.isHandled = err != nil, err == nil })
+		p.PushThen(machine.SyncRequested{}, func(err error) { p.isDue, p.isHandled = err != nil, err == nil })
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // newServicePart keeps the list of the services that have never run on any node in the cluster state, because a later master cannot know
@@ -68,7 +69,7 @@ func (p *newServicePart) deadline() levels.Instant {
 
 func (p *newServicePart) follow(now levels.Instant) {
 	if units := p.list(); !slices.Equal(units, p.Levels.NewServices()) {
-		p.Push(levels.NewServicesObserved{Units: units})
+		p.Push(machine.NewServicesObserved{Units: units})
 	}
 	if now >= p.deadline() {
 		added, obsolete := slices.Clone(p.added), p.obsolete()

@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -91,7 +92,7 @@ func (p *probePart) answerProbe(from levels.NodeID, request probeRequest) probeR
 
 // resourceGate returns a function for the task of the order. It waits until no reachable node runs one of the order's
 // resources. After an error, the units must not be started.
-func (p *probePart) resourceGate(order levels.StartUnits) func(context.Context) error {
+func (p *probePart) resourceGate(order machine.StartUnits) func(context.Context) error {
 	g := &startGate{feature: p.feature, target: order.Target, term: p.Role.Decision().Term}
 	for _, r := range p.roleResources() {
 		if r.Target == order.Target && (len(order.Units) == 0 || slices.Contains(order.Units, r.Unit())) {

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const callStray = "stop of stray units"
@@ -103,7 +104,7 @@ func (s *strayPart) stop(stop []string) {
 	}}
 	s.Tasks.Call(call, func(ctx context.Context) error {
 		defer close(stopped)
-		members, err := s.Units.Port.Stop(ctx, levels.StopUnits{Units: stop})
+		members, err := s.Units.Port.Stop(ctx, machine.StopUnits{Units: stop})
 		if err != nil {
 			return fmt.Errorf("stop %s, which run without their role: %w", strings.Join(stop, " "), err)
 		}
@@ -118,7 +119,7 @@ func (s *strayPart) stop(stop []string) {
 }
 
 // guardStart lets the units of a role wait for a stop in progress, which would end them again.
-func (s *strayPart) guardStart(order levels.StartUnits) func(context.Context) error {
+func (s *strayPart) guardStart(order machine.StartUnits) func(context.Context) error {
 	if started, _ := levels.ParseRole(order.Target.Group); !started.Leads() {
 		return nil
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 const (
@@ -71,7 +72,7 @@ func (p *timerPart) agreedRuns(timers []string) map[string]time.Time {
 }
 
 // guardStart tells systemd of the other nodes' runs before it starts a timer. A failure must not stop a takeover; the watch reports it.
-func (p *timerPart) guardStart(order levels.StartUnits) func(context.Context) error {
+func (p *timerPart) guardStart(order machine.StartUnits) func(context.Context) error {
 	runs := p.agreedRuns(lists.Filter(p.timers(), func(timer string) bool { return slices.Contains(p.Units.Members[order.Target], timer) }))
 	if len(runs) == 0 {
 		return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -107,7 +108,7 @@ func (f *Feature) handleMerge(ctx context.Context, from levels.NodeID, request m
 	case isPaused: // it could not forget its cluster
 		return none, fmt.Errorf(advice.MergeInPause, levels.ErrRefused, f.Self())
 	}
-	_, _, err := f.Operations.Start(ctx, levels.OperationRequested{
+	_, _, err := f.Operations.Start(ctx, machine.OperationRequested{
 		Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, Force: true, DryRun: request.DryRun, By: by,
 		Reason: "join the cluster of " + string(from),
 	})
@@ -136,7 +137,7 @@ func (f *Feature) moveAfterShutdown(ctx context.Context, by string) error {
 	if forgetErr != nil && !errors.Is(forgetErr, levels.ErrRefused) { // after a refusal the node returns to its own cluster
 		return forgetErr
 	}
-	start := levels.OperationRequested{Kind: levels.OperationStart, By: by, Reason: "join another cluster"}
+	start := machine.OperationRequested{Kind: levels.OperationStart, By: by, Reason: "join another cluster"}
 	if _, _, err := f.Operations.Start(ctx, start); err != nil || forgetErr != nil {
 		return errors.Join(forgetErr, err)
 	}

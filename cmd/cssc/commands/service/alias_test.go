@@ -6,6 +6,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/clitest"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 func TestServiceIsFoundByAnyOfItsNames(t *testing.T) {
@@ -13,7 +14,7 @@ func TestServiceIsFoundByAnyOfItsNames(t *testing.T) {
 	a.Units = &clitest.Units{
 		Aliases: map[string]string{"sshd.service": "ssh.service", "www.service": "web.service", "mysql.service": "mariadb.service"},
 	}
-	a.Levels = func(string) (c levels.Config) {
+	a.Levels = func(string) (c machine.Config) {
 		c.Recovery.Listed, c.Recovery.Stopped = map[levels.Target][]string{{}: {"sshd.service", "web.service"}}, []string{"mysql.service"}
 
 		return c

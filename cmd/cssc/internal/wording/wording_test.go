@@ -108,7 +108,7 @@ func TestCheckOfAServiceThatStartsIsNoWarning(t *testing.T) {
 // TestPlansOfTheMachinesAreReworded takes the plans from the golden scenarios, so that it fails if their lines change.
 func TestPlansOfTheMachinesAreReworded(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../../../levels/testdata/scenarios/operation.txt")
+	text, err := os.ReadFile("../../../../levels/machine/testdata/scenarios/operation.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // configuration checks that the files are valid.
@@ -172,7 +173,7 @@ func limits(f Facts) []Result {
 }
 
 // memberLimits compares systemd's time limits of a unit with the agent's.
-func memberLimits(c levels.Config, member Member) []Result {
+func memberLimits(c machine.Config, member Member) []Result {
 	up, down := sequencesOf(member.Target)
 	start, stop := limitOf(c, up, member), limitOf(c, down, member)
 	edit := fmt.Sprintf("lower the first limit: systemctl edit %s; or raise the second in cssc.toml: [sequence.", shell.Quote(member.Name))
@@ -218,7 +219,7 @@ func sequencesOf(target levels.Target) (up, down levels.Sequence) {
 
 // limitOf returns the effective time limit of a member: its own, or that of its level, or that
 // of the sequence.
-func limitOf(c levels.Config, sequence levels.Sequence, member Member) time.Duration {
+func limitOf(c machine.Config, sequence levels.Sequence, member Member) time.Duration {
 	own := c.Components[member.Name].Timeout
 	settings := c.Sequences[sequence]
 	level := settings.Levels[member.Target.Level].Timeout

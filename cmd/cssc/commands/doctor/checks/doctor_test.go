@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/linux/freespace"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // healthy returns all facts of the vice of a healthy cluster of three.
@@ -65,7 +66,7 @@ func suspect(f *Facts, nodes ...int) {
 
 func clusterConfig() config.Config {
 	c := config.Config{
-		Levels: levels.DefaultConfig("n2"), Files: []string{"/etc/cssc/cssc.toml"},
+		Levels: machine.DefaultConfig("n2"), Files: []string{"/etc/cssc/cssc.toml"},
 		Mastership: config.Mastership{Lease: 2 * time.Second, ClockErrorPermille: 10, SelfFence: "reboot", TwoNode: "hold"},
 		Security:   config.Security{Keyring: "/etc/cssc/keyring"},
 		Local:      config.Local{Node: "n2"},

@@ -1,0 +1,194 @@
+package machine
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/shell"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// A callback is called only if its unit runs at that level. So demote and shut stop a unit after its last callback, as long as it still
+// stops before the units of lower levels, which it may need. What cannot be reached even so is reported.
+
+// plannedStop is the index of the level at which a run stops a member. Mirror is the index without its callbacks.
+type plannedStop struct {
+	Target levels.Target `json:"target"`
+	Unit   string        `json:"unit"`
+	Index  int           `json:"index"`
+	Mirror int           `json:"mirror"`
+}
+
+func compareHeights(a, b levels.Target) int {
+	return cmp.Or(cmp.Compare(a.Height(), b.Height()), compareTargets(a, b))
+}
+
+// knownCallbacks returns the registered callbacks, and then the absent ones.
+func (m *Machine) knownCallbacks() iter.Seq[*levels.Registration] {
+	return func(yield func(*levels.Registration) bool) {
+		for i := range m.state.Registrations {
+			if !yield(&m.state.Registrations[i]) {
+				return
+			}
+		}
+		for i := range m.state.Callbacks.Absent {
+			if !yield(&m.state.Callbacks.Absent[i].Registration) {
+				return
+			}
+		}
+	}
+}
+
+// callbackLevels returns the indexes of the levels at which the run calls each member.
+func (m *Machine) callbackLevels(run *RunState) map[string][]int {
+	calledAt := map[string][]int{}
+	for r := range m.knownCallbacks() {
+		index, inside := run.LevelRange.Index(r.Position.Level)
+		if r.Position.Sequence == run.Sequence && inside && m.targetByUnit[r.Unit] > 0 && isTracked(r) {
+			calledAt[r.Unit] = append(calledAt[r.Unit], index)
+		}
+	}
+
+	return calledAt
+}
+
+// planStops returns the stops of a demote or a shut, the lowest target first. It returns none if no member has a callback in the run.
+func (m *Machine) planStops(run *RunState) (stops []plannedStop) {
+	calledAt := m.callbackLevels(run)
+	if len(calledAt) == 0 {
+		return nil
+	}
+	limit, earliest, below := run.LevelRange.Len(), run.LevelRange.Len(), 0
+	for _, target := range slices.SortedFunc(maps.Keys(m.members), compareHeights) {
+		if target.Height() > below {
+			limit, below = earliest, target.Height()
+		}
+		mirror, isStopped := run.stopIndex(target)
+		for _, unit := range m.members[target] {
+			if !isStopped || run.Sequence == levels.Demote && m.isRetained(target, run.retainedRole(), unit) {
+				continue
+			}
+			stop := plannedStop{Target: target, Unit: unit, Index: mirror, Mirror: mirror}
+			for _, index := range calledAt[unit] {
+				if index <= limit {
+					stop.Index = max(stop.Index, index)
+				}
+			}
+			stops, earliest = append(stops, stop), min(earliest, stop.Index)
+		}
+	}
+
+	return stops
+}
+
+// lateStops returns the stops of those targets of which a member stops after its mirror level.
+func (m *Machine) lateStops(run *RunState) []plannedStop {
+	stops, isLate := m.planStops(run), map[levels.Target]bool{}
+	for _, stop := range stops {
+		isLate[stop.Target] = isLate[stop.Target] || stop.Index > stop.Mirror
+	}
+
+	return slices.Concat(slices.DeleteFunc(stops, func(stop plannedStop) bool { return !isLate[stop.Target] }))
+}
+
+// withLateStops splits the stop of such a target among the levels. The target itself stops with its last members.
+func withLateStops(run *RunState, index int, stages []Stage) []Stage {
+	for i, first := range run.LateStops {
+		if i > 0 && run.LateStops[i-1].Target == first.Target {
+			continue
+		}
+		stage := Stage{Kind: StageStop, Target: first.Target}
+		if run.Sequence == levels.Demote {
+			stage.RetainedRole = run.retainedRole()
+		}
+		for _, stop := range run.LateStops {
+			if stop.Target == first.Target && stop.Index == index {
+				stage.Units = append(stage.Units, stop.Unit)
+			} else if stop.Target == first.Target && stop.Index > index {
+				stage.Kind = StageStopUnits
+			}
+		}
+		isUsual := func(s Stage) bool { return s.Kind == StageStop && s.Target == first.Target }
+		at := 0
+		if index == first.Mirror {
+			at = max(slices.IndexFunc(stages, isUsual), 0)
+		}
+		if stages = slices.DeleteFunc(stages, isUsual); len(stage.Units) > 0 {
+			stages = slices.Insert(stages, at, stage)
+		}
+	}
+
+	return stages
+}
+
+// isWanted reports whether the target is active, and the run has not stopped this member before the others.
+func (m *Machine) isWanted(target levels.Target, unit string) bool {
+	run := m.state.Run
+
+	return m.activeTargets[target] && (run == nil || !slices.ContainsFunc(run.LateStops, func(stop plannedStop) bool {
+		return stop.Target == target && stop.Unit == unit && stop.Index < run.Index
+	}))
+}
+
+// missedCallbacks returns the callbacks that cannot be reached, and then the others that have missed their level.
+func (m *Machine) missedCallbacks() (missed []levels.MissedCallback) {
+	type place struct {
+		unit     string
+		position levels.Position
+		catchUp  bool
+	}
+	reasons, isUnreachable := map[place]string{}, map[registrationKey]bool{}
+	for r := range m.knownCallbacks() {
+		if m.targetByUnit[r.Unit] == 0 || !isTracked(r) {
+			continue
+		}
+		at := place{r.Unit, r.Position, r.CatchUp}
+		reason, isKnown := reasons[at]
+		if !isKnown {
+			reason = m.unreachableReason(r)
+			reasons[at] = reason
+		}
+		if reason != "" {
+			isUnreachable[keyOf(r)] = true
+			missed = append(missed, levels.MissedCallback{Component: r.Component, Position: r.Position, Unit: r.Unit, Reason: reason, IsUnreachable: true})
+		}
+	}
+
+	return slices.Concat(missed, slices.DeleteFunc(slices.Clone(m.state.Callbacks.Missed), func(c levels.MissedCallback) bool {
+		return isUnreachable[registrationKey{c.Component, c.Position}]
+	}))
+}
+
+// unreachableReason says why the unit of a callback does not run at its level, with the cure, or returns "".
+func (m *Machine) unreachableReason(r *levels.Registration) string {
+	targets, sequence, unit := m.lastingTargets(r.Unit), r.Position.Sequence, shell.Quote(r.Unit)
+	if len(targets) == 0 {
+		return ""
+	}
+	target := targets[max(slices.IndexFunc(targets, isOfAllRoles), 0)]
+	role, _ := levels.ParseRole(target.Group)
+	switch isOfAll := isOfAllRoles(target); {
+	case isOfAll && sequence != levels.Init && sequence != levels.Shut, !isOfAll && !role.Leads():
+	case sequence == levels.Init, sequence == levels.Promote:
+		runsAsVice := sequence == levels.Promote && m.wantedBy(levels.RoleVice, r.Unit) && m.wantedBy(levels.RoleMaster, r.Unit)
+		if !r.CatchUp && !runsAsVice && startPosition(target).Level.Rank() > r.Position.Level.Rank() {
+			return fmt.Sprintf(advice.CallbackBeforeStart, unit, target, r.Position.Level)
+		}
+	case !isOfAll && sequence != levels.Demote:
+		return fmt.Sprintf(advice.CallbackWithoutRole, unit)
+	default:
+		run := m.blankRun(planStep{sequence: sequence, from: role, to: levels.RoleSpare})
+		index, _ := run.LevelRange.Index(r.Position.Level)
+		for _, stop := range m.planStops(run) {
+			if stop.Unit == r.Unit && stop.Index < index {
+				return fmt.Sprintf(advice.CallbackAfterStop, unit, run.LevelRange.At(stop.Index))
+			}
+		}
+	}
+
+	return ""
+}

@@ -1,0 +1,387 @@
+package machine
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// Result holds what one step decided.
+type Result struct {
+	// Actions must be started in this order.
+	Actions []Action
+	// Wake is the time at which the caller must send Ticked; 0 = none. It may be earlier than
+	// needed.
+	Wake levels.Instant
+	// Err says why a request was rejected. The machine is then unchanged.
+	Err error
+	// ID is the RegistrationID or OperationID that the step assigned.
+	ID uint64
+	// Plan is the result of a dry run, one step per line.
+	Plan []string
+}
+
+// Options holds the initial values of a new machine.
+type Options struct {
+	Config Config
+	// FirstTag and FirstRun continue the numbers of earlier boots. A new boot should begin with a
+	// random tag, so that clients cannot guess tags.
+	FirstTag levels.Tag
+	FirstRun levels.RunNumber
+	// Qualified is the node's persistent attribute.
+	Qualified bool
+	// FailedStarts is the last result of Machine.FailedStarts in the boot before.
+	FailedStarts []string
+}
+
+// Machine decides which sequences and levels run on one node. Create it with New or Restore.
+type Machine struct {
+	state Snapshot
+
+	// These fields are derived from state. Restore rebuilds them.
+	members                    map[levels.Target][]string
+	outcomes                   map[memberKey]levels.MemberView
+	activeTargets, lostTargets map[levels.Target]bool
+	startedTargets             map[levels.Target]bool
+	required                   map[levels.Position][]string
+	registrationByKey          map[registrationKey]levels.RegistrationID
+	registrationsAt            map[levels.Position][]levels.RegistrationID
+	perClient                  map[levels.ClientID]int
+	byTag                      map[levels.Tag]int
+	byComponent                map[string]int
+	byTask                     map[taskUnit]int
+	byMember                   map[participantKey]int
+	busyCount                  int
+	targetByUnit               map[string]int
+	// mayAwait is false if no participant has IsAwaited. It saves a scan in each step.
+	mayAwait bool
+
+	// lastSteps are the decisions behind the last steps of the recovery. They are only shown, so they are not saved.
+	lastSteps []levels.Decision
+
+	// These fields belong to the step in progress.
+	now    levels.Instant
+	result Result
+}
+
+// registrationKey is unique among the registrations.
+type registrationKey struct {
+	component string
+	position  levels.Position
+}
+
+// taskUnit identifies a participant by its task and unit.
+type taskUnit struct {
+	task levels.TaskID
+	unit string
+}
+
+// participantKey identifies a member among the participants of a level.
+type participantKey struct {
+	target levels.Target
+	unit   string
+	stop   bool
+}
+
+const (
+	// secondAttemptLimit bounds each step after a timeout: to stop a hung member, and to kill it.
+	// It is also the minimum time that resumed work gets.
+	secondAttemptLimit = 10 * time.Second
+	// releaseTimeout bounds the wait for RoleReleased.
+	releaseTimeout = 30 * time.Second
+	// maxFinishedOperations is the number of finished operations that the view shows.
+	maxFinishedOperations = 32
+	// maxIterations bounds one step: 6 sequences with 101 levels and at most 210 stages each.
+	maxIterations = 200_000
+)
+
+// New returns a machine in state joining, without a role. The caller must not change the
+// configuration afterwards.
+func New(options Options) *Machine {
+	first := max(options.FirstTag, 1)
+	machine := &Machine{state: Snapshot{
+		Config:           options.Config,
+		State:            levels.StateJoining,
+		Qualified:        options.Qualified,
+		FirstTag:         first,
+		NextTag:          first,
+		NextRun:          max(options.FirstRun, 1),
+		NextRegistration: 1,
+		NextOperation:    1,
+		NextTask:         1,
+		Recovery:         RecoveryState{FailedStarts: slices.Concat(options.FailedStarts)},
+	}}
+	machine.index()
+
+	return machine
+}
+
+// Restore returns a machine that continues where the saved one stopped. It checks all invariants
+// and returns an error that names each broken one.
+//
+// The machine uses the saved configuration, so that a replay of later events gives the same
+// results. After the replay, the caller sends Configured if the configuration has changed. The
+// argument config is used only if the snapshot has no configuration.
+func Restore(config Config, snapshot Snapshot) (*Machine, error) {
+	if snapshot.Config.Node == "" {
+		snapshot.Config = config
+	}
+	machine := &Machine{state: snapshot}
+	machine.state = machine.Save() // copies the lists
+	machine.state.Run = cloneRun(snapshot.Run)
+	machine.state.Members, machine.state.Outcomes = snapshot.Members, snapshot.Outcomes
+	machine.state.ActiveTargets, machine.state.Started, machine.state.Lost = snapshot.ActiveTargets, snapshot.Started, snapshot.Lost
+	machine.index()
+	if err := machine.Check(); err != nil {
+		return nil, fmt.Errorf("restore machine: %w", err)
+	}
+
+	return machine, nil
+}
+
+// index builds the derived maps. It moves the lists of the snapshot that have a map into it.
+func (m *Machine) index() {
+	m.members, m.outcomes = map[levels.Target][]string{}, map[memberKey]levels.MemberView{}
+	m.activeTargets, m.startedTargets, m.lostTargets = setOf(m.state.ActiveTargets), setOf(m.state.Started), setOf(m.state.Lost)
+	for _, entry := range m.state.Members {
+		m.members[entry.Target] = slices.Clone(entry.Units)
+	}
+	for _, outcome := range m.state.Outcomes {
+		m.outcomes[memberKey{outcome.Target, outcome.Unit}] = outcome
+	}
+	m.state.Members, m.state.Outcomes, m.state.ActiveTargets, m.state.Started, m.state.Lost = nil, nil, nil, nil, nil
+	m.countUnits()
+	m.indexConfig()
+	m.registrationByKey, m.registrationsAt = map[registrationKey]levels.RegistrationID{}, map[levels.Position][]levels.RegistrationID{}
+	m.perClient = map[levels.ClientID]int{}
+	for _, registration := range m.state.Registrations {
+		m.indexRegistration(registration)
+	}
+	m.indexParticipants()
+}
+
+func setOf(targets []levels.Target) map[levels.Target]bool {
+	set := make(map[levels.Target]bool, len(targets))
+	for _, target := range targets {
+		set[target] = true
+	}
+
+	return set
+}
+
+func (m *Machine) indexConfig() {
+	m.required = map[levels.Position][]string{}
+	for name, component := range m.state.Config.Components {
+		for _, position := range component.Required {
+			m.required[position] = append(m.required[position], name)
+		}
+	}
+	for _, names := range m.required {
+		slices.Sort(names)
+	}
+}
+
+func (m *Machine) indexRegistration(registration levels.Registration) {
+	m.registrationByKey[registrationKey{registration.Component, registration.Position}] = registration.ID
+	m.registrationsAt[registration.Position] = append(m.registrationsAt[registration.Position], registration.ID)
+	m.perClient[registration.Client]++
+}
+
+// indexParticipants rebuilds the maps of the running level's participants.
+func (m *Machine) indexParticipants() {
+	m.mayAwait = false
+	m.byTag, m.byComponent, m.busyCount = map[levels.Tag]int{}, map[string]int{}, 0
+	m.byTask, m.byMember = map[taskUnit]int{}, map[participantKey]int{}
+	if m.state.Run == nil {
+		return
+	}
+	for i := range m.state.Run.Participants {
+		m.indexParticipant(i)
+	}
+}
+
+func (m *Machine) indexParticipant(i int) {
+	participant := &m.state.Run.Participants[i]
+	m.mayAwait = m.mayAwait || participant.IsAwaited
+	if participant.Kind == levels.KindCallback {
+		m.byComponent[participant.Name] = i
+	} else {
+		m.byMember[participantKey{participant.Target, participant.Name, participant.Stop}] = i
+	}
+	if participant.Tag != 0 {
+		m.byTag[participant.Tag] = i
+	}
+	if participant.Task != 0 {
+		m.byTask[taskUnit{participant.Task, participant.Name}] = i
+	}
+	if participant.Busy {
+		m.busyCount++
+	}
+}
+
+// registration finds a registration by its ID, by which the list is sorted.
+func (m *Machine) registration(id levels.RegistrationID) (levels.Registration, bool) {
+	i, found := slices.BinarySearchFunc(m.state.Registrations, id, func(r levels.Registration, id levels.RegistrationID) int {
+		return cmp.Compare(r.ID, id)
+	})
+	if !found {
+		return levels.Registration{}, false
+	}
+
+	return m.state.Registrations[i], true
+}
+
+// Step applies one event at the time now and returns the resulting actions. A rejected request
+// changes nothing.
+func (m *Machine) Step(now levels.Instant, ev Event) Result {
+	m.now, m.result = now, Result{}
+	changed, err := m.applyEvent(ev)
+	m.result.Err = err
+	if err == nil && changed {
+		m.expireRecovery()
+		m.advance()
+		m.advanceCatchUps()
+		m.trackFaults()
+		m.announceMaster()
+		m.advanceReconnect()
+		m.deliverPeerChanges()
+	}
+	m.result.Wake = m.wake()
+	result := m.result
+	m.result = Result{}
+
+	return result
+}
+
+func (m *Machine) emit(action Action) { m.result.Actions = append(m.result.Actions, action) }
+
+// applyEvent applies only the event itself; advance then derives what follows from it.
+func (m *Machine) applyEvent(ev Event) (changed bool, err error) {
+	switch ev := ev.(type) {
+	case Registered:
+		return true, m.register(ev.Registration)
+	case Unregistered:
+		return true, m.unregister(ev)
+	case CallbackDone:
+		return true, m.callbackDone(ev)
+	case ComponentHealth:
+		return true, m.reportHealth(ev)
+	case CancellationSubscribed:
+		return true, m.subscribe(ev.Client)
+	case OperationRequested:
+		return !ev.DryRun, m.startOperation(ev)
+	case RetryRequested:
+		return true, m.retryOrForget(ev.Sequence)
+	case SkipRequested:
+		return true, m.skip(ev.Sequence)
+	case AbortRequested:
+		return true, m.abort(ev.Sequence)
+	case SyncRequested:
+		return true, m.sync(ev)
+	default:
+		m.followInterruption()
+		m.applyObservation(ev)
+
+		return true, nil
+	}
+}
+
+// applyObservation applies an event that cannot be rejected.
+func (m *Machine) applyObservation(ev Event) {
+	switch ev := ev.(type) {
+	case RoleChanged:
+		m.roleChanged(ev)
+	case MasterProgress:
+		m.state.MasterProgress = ev
+	case RoleHoldersObserved:
+		m.state.RoleHolders = ev
+	case ClientVanished:
+		m.clientVanished(ev.Client, ev.WasUnwatched)
+	case BusLost:
+		m.busLost()
+	case MembersObserved:
+		m.observeMembers(ev)
+	case MemberSettled:
+		if m.selectSync(hasTask(ev.Task)) {
+			m.settleRestart(ev.Member)
+		} else {
+			m.handleMemberFinished(ev.Task, ev.Member)
+		}
+	case TaskFinished:
+		m.skipUnknownTask(ev.Task)
+		m.finishTask(ev)
+	case TaskProgressed:
+		m.observeProgress(ev)
+	case MembersEnded:
+		m.observeEnded(ev)
+	case TargetLost:
+		m.targetLost(ev.Target)
+	case ReloadObserved:
+		m.observeReload(ev)
+	case Configured:
+		m.noteStoppedServices(ev.Config.Recovery.Stopped)
+		m.state.Config = ev.Config
+		m.indexConfig()
+		m.listPrimaries()
+	case RoleReleased:
+		m.roleReleased(ev)
+	case Ticked:
+		m.tick()
+	case Resumed:
+		m.observeInterruption(InterruptionObserved{}) // the process that would report its end is gone
+		m.resume()
+	default:
+		m.applyHealth(ev)
+	}
+}
+
+// applyHealth applies an observation on which the recovery or the calls for other nodes depend.
+func (m *Machine) applyHealth(ev Event) {
+	switch ev := ev.(type) {
+	case ChecksObserved:
+		m.state.Checks, m.state.NodeHealth = slices.Clone(ev.Checks), ev.NodeHealth
+	case NewServicesObserved:
+		m.state.NewServices = ev.Units
+	case ClientUnitsObserved:
+		m.observeClientUnits(ev)
+	case PeersObserved:
+		m.observePeers(ev)
+	case NodesObserved:
+		m.observeNodes(ev)
+	case ResetsCounted:
+		m.recordResets(ev)
+	case PauseObserved:
+		m.state.IsPaused = ev.IsPaused
+	case InterruptionObserved:
+		m.observeInterruption(ev)
+	case SwitchoverRefused:
+		m.noteAnswer()
+	default:
+		// applyEvent handles requests.
+	}
+}
+
+// wake returns the earliest deadline, or 0.
+func (m *Machine) wake() levels.Instant {
+	at := m.state.RegisterUntil
+	if run := m.state.Run; run != nil {
+		at = at.Earlier(run.Wake).Earlier(run.WaitUntil)
+	}
+	if m.state.Release != nil {
+		at = at.Earlier(m.state.Release.Deadline)
+	}
+	if op := m.state.Operation; op != nil && op.SuccessorWait != nil {
+		at = at.Earlier(op.SuccessorWait.deadline())
+	}
+	for i := range m.state.MasterCalls {
+		at = at.Earlier(m.state.MasterCalls[i].Deadline)
+	}
+	for _, sync := range m.syncs() {
+		at = at.Earlier(sync.Task.Deadline)
+	}
+
+	return at.Earlier(m.recoveryWake()).Earlier(m.nodesWake()).Earlier(m.callbackWake())
+}

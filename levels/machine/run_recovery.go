@@ -1,0 +1,65 @@
+package machine
+
+import "github.com/cssc-ha/cssc/levels"
+
+// recoveryPart is all that runs, operations and callbacks ask of the recovery or tell it. They call it through [Machine.recovery], and a
+// test forbids any other way, so that they can be read without it. If nothing fails, no call changes the course of a sequence.
+type recoveryPart interface {
+	// The recovery takes its steps between those of a run. Each result says whether it has done something.
+
+	handleFailedMembers() bool // restarts a unit or moves the role, while no run is in progress
+	retreat() bool             // gives the role back in the middle of a start as master
+	handleStall() bool         // works beside a run that waits for it
+	trackComponents()          // times the required components that are absent
+
+	// A run asks before it starts something, because a failed or stopped unit may forbid that.
+
+	stallReason() string                                        // why the callbacks of the level must wait
+	blocker(target levels.Target, unit string) string           // the lower member that keeps this one from starting
+	deferBlocked(target levels.Target, units []string) []string // the units that may start; the recovery takes over the others
+	sparedBelow(target levels.Target) (units []string)          // the stopped units that a start must not pull in
+	sparedUnits(sync *SyncState) (units []string)               // the same outside a run
+	mayRestartUnits() bool                                      // whether the settings allow a restart
+	restartOf(unit string) UnitRestart                          // whether somebody has stopped the unit
+
+	// It reports the results of its participants. Without an explicit on_failure, the recovery decides what follows.
+
+	noteResult(p *ParticipantState, member levels.Member) levels.Member // fails a skipped start that clients would miss
+	noteFailure(p *ParticipantState)                                    // may replace the policy
+	recoversStart(p *ParticipantState) bool                             // whether it does so
+	notePassed(p *ParticipantState)                                     // the run has continued without the participant
+	keepInterrupted(target levels.Target, member levels.Member) bool    // somebody has stopped the unit during its start
+	clearFailedStart(unit string)                                       // the unit was not tried after all
+	reportEnded(member levels.MemberView, isOfStart bool)               // a program has not come back
+	observeMissing(missing []levels.Member)                             // systemd cannot load these services
+
+	// A service that does not stop is killed, so that the role can move.
+
+	hungUnitStages(run *RunState) []Stage                // kills the hung units before a demote
+	killOverdue(i int) bool                              // kills a unit at its deadline, instead of failing it
+	noteKilled(ev TaskFinished)                          // the result of that
+	noteForcedStop(p *ParticipantState, hasStopped bool) // the result of the last attempt to stop it
+
+	// The recovery remembers changes of the role, so that a failover is not repeated in vain.
+
+	noteRun(run *RunState)
+	noteMasterReady()
+	noteOperation(ev OperationRequested)
+	noteOperationEnd(op *OperationState, result levels.OperationResult)
+	obsoleteMoveReasons(ev OperationRequested) []levels.Problem // refuses its own switchover if the fault has ended
+	lettingGo() *failure                                        // the fault for which the master steps down
+	recordPromoteFailure(role levels.Role, reason string, step levels.Fault)
+	backoff() *levels.PromoteBackoff // keeps the node without a role after such a failure
+	restartBackoff()
+	clearBackoff()
+
+	// A sync starts units outside a run, for a restart or for an operator. Its tasks get their results and deadlines like those of a run.
+
+	syncs() (all []*SyncState)
+	selectSync(matches func(*SyncState) bool) bool
+	isSyncing(unit string) bool
+	extendSync(task *Task, ev TaskProgressed)
+	syncFinished(ev TaskFinished)
+}
+
+func (m *Machine) recovery() recoveryPart { return m }

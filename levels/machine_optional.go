@@ -1,8 +1,0 @@
-package levels
-
-// IsOptionalOnMaster reports whether a unit belongs to the master, which serves without it.
-func (m *Machine) IsOptionalOnMaster(unit string) bool {
-	return m.hasMember(func(target Target, other string) bool {
-		return other == unit && target.Group == RoleMaster.String() && m.isOptional(target, unit)
-	})
-}

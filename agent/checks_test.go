@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // fakeChecker reports one state for every order, on each heartbeat.
@@ -237,7 +238,7 @@ func TestStandbyWithoutAVerdictPromisesNoFailover(t *testing.T) {
 				c.t.Cleanup(checker.tasks.Wait)
 				w.dialChecker = checker.dial
 				w.config.Checks = []config.HealthCheck{{Name: "db", Kind: config.CheckCommand, Weight: levels.CheckMajor}}
-				w.config.Levels.Recovery.Checks = map[string]machine.CheckTiming{"db": {PassesOnOne: want.isOfOneNode}}
+				w.config.Levels.Recovery.Checks = map[string]recovery.CheckTiming{"db": {PassesOnOne: want.isOfOneNode}}
 			}
 		})
 	}

@@ -116,6 +116,18 @@ type Member struct {
 	Packages PackageActivity `json:"packages,omitempty"`
 }
 
+// FailureReason returns the reason of a result that is no success. It is never empty.
+func (m *Member) FailureReason() string {
+	switch {
+	case m.Reason != "":
+		return m.Reason
+	case m.Outcome == OutcomeFailed:
+		return "no reason given"
+	default:
+		return "unexpected result: " + m.Outcome.String()
+	}
+}
+
 // PackageActivity says what the package manager of a node does.
 type PackageActivity string
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/levels/machine"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 func TestNoKeyOfCompatChangesOrStopsAnything(t *testing.T) {
@@ -48,7 +48,7 @@ func TestCompatFileKeepsItsSettingsBelowTheMainFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := c.Levels.OnMemberFailure; got[levels.RoleMaster] != machine.FailureReport || got[levels.RoleVice] != machine.FailureRestart {
+	if got := c.Levels.OnMemberFailure; got[levels.RoleMaster] != recovery.FailureReport || got[levels.RoleVice] != recovery.FailureRestart {
 		t.Errorf("on_member_failure is %v, want report from compat.toml and restart from cssc.toml", got)
 	}
 	if got, want := fmt.Sprint(c.IgnoredKeys, c.CompatSettings), fmt.Sprintf("[ignore_links] [%s]", filepath.Join(dir, "compat.toml")); got != want {

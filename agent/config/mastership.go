@@ -7,7 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/levels/machine"
+	"github.com/cssc-ha/cssc/levels/recovery"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -68,13 +68,13 @@ func (r *reader) mastership(t *table) {
 func (r *reader) roles(t *table) {
 	actions := []string{"report", "restart", "switchover"} // in the order of levels.FailureAction
 	t.sub("master", func(t *table) { r.role(t, levels.RoleMaster, actions) })
-	t.sub("vice", func(t *table) { r.role(t, levels.RoleVice, actions[:machine.FailureSwitchover]) })
+	t.sub("vice", func(t *table) { r.role(t, levels.RoleVice, actions[:recovery.FailureSwitchover]) })
 }
 
 func (r *reader) role(t *table, role levels.Role, actions []string) {
 	action := actions[r.config.Levels.OnMemberFailure[role]]
 	t.choice("on_member_failure", actions, &action)
-	r.config.Levels.OnMemberFailure[role] = machine.FailureAction(slices.Index(actions, action))
+	r.config.Levels.OnMemberFailure[role] = recovery.FailureAction(slices.Index(actions, action))
 }
 
 // checkMastership fills in the values that follow from the lease and checks the relations that the
@@ -124,40 +124,40 @@ func (r *reader) checkMastership() {
 
 // deriveRecovery fills in the settings of the recovery that follow from other tables.
 func (r *reader) deriveRecovery() {
-	c, recovery := &r.config, &r.config.Levels.Recovery
-	recovery.HasShutdownTimeout = r.isSet("shutdown.timeout")
-	recovery.ShutdownTimeout = c.Shutdown.Timeout
-	recovery.Listed = nil
-	recovery.Stopped = nil
-	recovery.Untimed = lists.Filter(levels.Sequences(), func(sequence levels.Sequence) bool {
+	c, settings := &r.config, &r.config.Levels.Recovery
+	settings.HasShutdownTimeout = r.isSet("shutdown.timeout")
+	settings.ShutdownTimeout = c.Shutdown.Timeout
+	settings.Listed = nil
+	settings.Stopped = nil
+	settings.Untimed = lists.Filter(levels.Sequences(), func(sequence levels.Sequence) bool {
 		return !r.isSet("sequence." + sequence.String() + ".timeout")
 	})
-	recovery.Sequences = lists.Filter([]levels.Sequence{levels.Init, levels.Promote, levels.Demote}, func(sequence levels.Sequence) bool {
+	settings.Sequences = lists.Filter([]levels.Sequence{levels.Init, levels.Promote, levels.Demote}, func(sequence levels.Sequence) bool {
 		return !r.isSet("sequence." + sequence.String() + ".on_failure")
 	})
 	for _, service := range sortedServices(c.Services) {
 		if service.Stopped {
-			recovery.Stopped = append(recovery.Stopped, service.Unit)
+			settings.Stopped = append(settings.Stopped, service.Unit)
 
 			continue
 		}
-		if recovery.Listed == nil {
-			recovery.Listed = map[levels.Target][]string{}
+		if settings.Listed == nil {
+			settings.Listed = map[levels.Target][]string{}
 		}
-		recovery.Listed[service.Target] = append(recovery.Listed[service.Target], service.Unit)
+		settings.Listed[service.Target] = append(settings.Listed[service.Target], service.Unit)
 	}
-	recovery.MoveLimit, recovery.MoveWindow, recovery.Checks = c.Mastership.FlapLimit, c.Mastership.FlapWindow, nil
+	settings.MoveLimit, settings.MoveWindow, settings.Checks = c.Mastership.FlapLimit, c.Mastership.FlapWindow, nil
 	for _, check := range slices.Concat(c.Checks, c.OfNode.Checks) {
-		timing := machine.CheckTiming{RiseLag: check.Interval + check.Timeout, HasStartPeriod: r.isSet("start_period of " + check.Name)}
+		timing := recovery.CheckTiming{RiseLag: check.Interval + check.Timeout, HasStartPeriod: r.isSet("start_period of " + check.Name)}
 		timing.PassesOnOne = check.PassesOnOne
 		// The kernel reports a link at once. With a higher count, the other node has a failed attempt before this one has its verdict.
 		if check.Fall == 1 && check.Kind != CheckLink {
 			timing.FallLag = check.Interval
 		}
-		if recovery.Checks == nil {
-			recovery.Checks = map[string]machine.CheckTiming{}
+		if settings.Checks == nil {
+			settings.Checks = map[string]recovery.CheckTiming{}
 		}
-		recovery.Checks[check.Name] = timing
+		settings.Checks[check.Name] = timing
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
+	"github.com/cssc-ha/cssc/levels/recovery"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
@@ -207,7 +208,7 @@ func checkConfiguration(t *testing.T, n *node) {
 	if c.Hash != n.reported.ConfigHash || len(c.Nodes) != 3 || c.Mastership.Lease != 4*time.Second || c.Levels.Components["db"].Timeout != 17*time.Second {
 		t.Errorf("%s has the configuration %+v; want its settings, and the hash %s", n.name, c, n.reported.ConfigHash)
 	}
-	if _, hasFile := c.CompatFiles["compat.toml"]; hasFile != n.since("0.4") || hasFile && c.Levels.OnMemberFailure[levels.RoleVice] != machine.FailureReport {
+	if _, hasFile := c.CompatFiles["compat.toml"]; hasFile != n.since("0.4") || hasFile && c.Levels.OnMemberFailure[levels.RoleVice] != recovery.FailureReport {
 		t.Errorf("%s has on_member_failure %v; want the setting of compat.toml, which the sets have since 0.4", n.name, c.Levels.OnMemberFailure)
 	}
 	if keys := must(keyring.Parse(string(n.read(t, "etc/cssc/keyring"))))(t); len(keys) != 1 {

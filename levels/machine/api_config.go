@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // Config holds the settings of a Machine. It must be complete and valid: the machine applies no
@@ -24,7 +25,7 @@ type Config struct {
 	// least 30 seconds.
 	TakeoverLimit time.Duration `json:"TakeOver"`
 	// OnMemberFailure says what follows if a member fails after its start. The entry of the vice applies to every node but the master.
-	OnMemberFailure map[levels.Role]FailureAction `json:",omitempty"`
+	OnMemberFailure map[levels.Role]recovery.FailureAction `json:",omitempty"`
 	Recovery        RecoveryConfig
 	// RegistrationTimeout bounds the wait of a level for its required components.
 	RegistrationTimeout time.Duration
@@ -83,7 +84,7 @@ func DefaultConfig(node levels.NodeID) Config {
 		Cluster:                   "local",
 		Eligible:                  true,
 		Components:                map[string]ComponentConfig{},
-		OnMemberFailure:           map[levels.Role]FailureAction{levels.RoleMaster: FailureSwitchover, levels.RoleVice: FailureRestart},
+		OnMemberFailure:           map[levels.Role]recovery.FailureAction{levels.RoleMaster: recovery.FailureSwitchover, levels.RoleVice: recovery.FailureRestart},
 		Recovery:                  RecoveryConfig{MoveLimit: 3, MoveWindow: 10 * time.Minute},
 		RegistrationTimeout:       90 * time.Second,
 		MaxRegistrations:          4096,

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 //sumtype:decl
@@ -220,7 +221,7 @@ type (
 		Blocked bool `json:",omitempty"`
 	}
 	// PeersObserved replaces the other eligible nodes, in the order of the node table. Only a master needs them.
-	PeersObserved struct{ Peers []Peer }
+	PeersObserved struct{ Peers []recovery.Peer }
 	// NodesObserved reports which other nodes are in the cluster. The owner sends it while Machine.WatchesNodes is true.
 	NodesObserved struct {
 		// Nodes are those that have changed. With IsComplete, they are all other nodes of the node table.

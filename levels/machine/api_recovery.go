@@ -1,152 +1,116 @@
 package machine
 
 import (
+	"cmp"
 	"slices"
-	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
 
-// FailureAction says what a node does about a unit or component that fails after its start. The zero value only reports it.
-type FailureAction uint8
-
-// The actions.
-const (
-	FailureReport     FailureAction = iota
-	FailureRestart                  // restart the unit in place
-	FailureSwitchover               // hand the master role over to a fitter node, or else restart the unit
+// Events on which only the recovery depends.
+type (
+	// ResetsCounted reports that so many boots in a row have ended while the node's hardware watchdog was armed. The node has a minor fault
+	// before Until. So it goes after every node that could serve, but does not leave clients without one.
+	ResetsCounted struct {
+		Resets int
+		Until  levels.Instant
+	}
+	// InterruptionObserved reports that the owner begins to stop or restart units for an operator, if Active is set, or has ended that.
+	InterruptionObserved struct {
+		Active bool     `json:",omitempty"`
+		Units  []string `json:",omitempty"`
+	}
+	// NewServicesObserved replaces the services that have never run on any node, as far as the cluster knows.
+	NewServicesObserved struct{ Units []string }
 )
 
-// RecoveryConfig holds the settings of the recovery.
-type RecoveryConfig struct {
-	// MoveLimit is how often this node may hand over for a fault within MoveWindow; 0 = no limit.
-	MoveLimit  int           `json:",omitempty"`
-	MoveWindow time.Duration `json:",omitempty"`
-	// Failback is how long a preferred node must be fit before it gets the master role back; 0 = never.
-	Failback time.Duration `json:",omitempty"`
-	// Checks is indexed by the name of the check.
-	Checks map[string]CheckTiming `json:",omitempty"`
-	// Sequences are those whose OnFailure is only the default, which the recovery may override.
-	Sequences []levels.Sequence `json:",omitempty"`
-	// Untimed are the sequences whose Timeout is only the default. It limits their callbacks, and leaves the time of their units to systemd.
-	Untimed []levels.Sequence `json:",omitempty"`
-	// HasShutdownTimeout means that shutdown.timeout is set, so that it limits those units too.
-	HasShutdownTimeout bool `json:",omitempty"`
-	// ShutdownTimeout is its value, also if that is the default.
-	ShutdownTimeout time.Duration `json:",omitempty"`
-	// KeepsStops is only saved. Without it, release 0.7 would resume by starting the units that an operator has stopped.
-	KeepsStops savedAsTrue
-	// Listed are the units of the [[service]] entries.
-	Listed map[levels.Target][]string `json:",omitempty"`
-	// Stopped are the services that no node may run. They are not in Listed.
-	Stopped []string `json:",omitempty"`
+func (ResetsCounted) event()        {}
+func (InterruptionObserved) event() {}
+func (NewServicesObserved) event()  {}
+
+// Decisions returns why the recovery has last moved the role and last restarted a unit, and then what it decides now.
+func (m *Machine) Decisions() []levels.Decision {
+	return slices.Concat(m.memory.LastSteps(), m.facts.Decisions())
 }
 
-// CheckTiming says how much later than this node another one may notice the same change.
-type CheckTiming struct {
-	// FallLag lasts from the verdict "failing" here to the first failed attempt there. RiseLag lies between the verdicts "passing".
-	FallLag, RiseLag time.Duration
-	// HasStartPeriod means that the configuration says how long the unit needs to start.
-	HasStartPeriod bool `json:",omitempty"`
-	// PassesOnOne means that the check is not expected to pass on a standby.
-	PassesOnOne bool `json:",omitempty"`
+// RecoveryPlan lists what the recovery will do unless something changes.
+func (m *Machine) RecoveryPlan() []levels.RecoveryItem { return m.facts.Planned() }
+
+// NodeHealth returns the state of the given units for the other groups, and of those given checks that count.
+func (m *Machine) NodeHealth(units, checks []string) (levels.NodeHealth, []levels.CheckView) {
+	if len(units)+len(checks) == 0 {
+		return levels.NodeHealth{}, nil
+	}
+
+	return m.supervision().HealthForGroups(m.facts, units, checks)
 }
 
-// RecoveryState is the state of the recovery, beside the failures in Snapshot.
-type RecoveryState struct {
-	// Peers is the last PeersObserved, if HasPeers is set.
-	Peers    []PeerState `json:"peers,omitempty"`
-	HasPeers bool        `json:"has_peers,omitempty"`
-	// MasterSince is when this node became a ready master, and ElectedAt when its promote began.
-	MasterSince levels.Instant `json:"master_since,omitempty"`
-	ElectedAt   levels.Instant `json:"elected_at,omitempty"`
-	// FormerMaster is the last master other than this node.
-	FormerMaster levels.NodeID `json:"former_master,omitempty"`
-	Yielded      bool          `json:"yielded,omitempty"`
-	Restarts     []UnitRestart `json:"restarts,omitempty"`
-	Interruption Interruption  `json:"interruption,omitzero"`
-	// CarriedStops are the units that somebody had stopped when the node lost or changed its role.
-	CarriedStops []string `json:"carried_stops,omitempty"`
-	// CarriedUpgrades are those that a package manager had stopped.
-	CarriedUpgrades []string `json:"carried_upgrades,omitempty"`
-	// FailedStarts are the units of the master whose last start on this node has failed. A change replaces the slice.
-	FailedStarts []string `json:"failed_starts,omitempty"`
+// ObservedUnits returns the units that should be active, sorted. It returns nil while a run is in progress, because the units may then
+// change at any time.
+func (m *Machine) ObservedUnits() []string {
+	if !m.isAtRest() {
+		return nil
+	}
+
+	return m.supervision().Observed()
 }
 
-func (r *RecoveryState) clone() RecoveryState {
-	c := *r
-	c.Peers, c.Restarts, c.Interruption.Units = slices.Clone(r.Peers), slices.Clone(r.Restarts), slices.Clone(r.Interruption.Units)
-	c.CarriedStops, c.CarriedUpgrades = slices.Clone(r.CarriedStops), slices.Clone(r.CarriedUpgrades)
-
-	return c
+// Expects reports whether a target wants the unit, and whether the unit must run now: an active target has started it, and it has not
+// ended since, or systemd is about to start it again.
+func (m *Machine) Expects(unit string) (isMember, mustRun bool) {
+	return m.targets.IsMember(unit), m.supervision().MustRun(unit)
 }
 
-// Peer is another eligible node, as gossip shows it.
-type Peer struct {
-	Node levels.NodeID `json:"node"`
-	// CanTakeOver means that the node could be forced to take over. IsPreferred means that it precedes this node in the node table.
-	CanTakeOver bool `json:"can_take_over,omitempty"`
-	IsPreferred bool `json:"preferred,omitempty"`
-	// IsLastResort means that its only obstacle is a configuration that differs.
-	IsLastResort bool `json:"last_resort,omitempty"`
-	// IsInitializing means that its only obstacle, apart from such a configuration, is an init that has not ended.
-	IsInitializing bool `json:"initializing,omitempty"`
-	// MayClaim means that it cannot be handed the role, but may take it if this node lets go. IsTwin means that it needs a probe
-	// for that, and no vote, so nothing shows whether it runs.
-	MayClaim bool `json:"may_claim,omitempty"`
-	IsTwin   bool `json:"twin,omitempty"`
-	// Faults need no Text.
-	Faults   []levels.Fault  `json:"faults,omitempty"`
-	Standing levels.Standing `json:"standing,omitzero"`
+// HasNewMembers reports whether a target that has been reached has a member that the machine has neither tried to start nor deferred.
+func (m *Machine) HasNewMembers() bool { return m.supervision().HasNewMembers() }
+
+// MayMoveFor reports whether the settings let a failure of the unit move the master role.
+func (m *Machine) MayMoveFor(unit string) bool { return m.supervision().MayMoveFor(unit) }
+
+// IsOptionalOnMaster reports whether a unit belongs to the master, which serves without it.
+func (m *Machine) IsOptionalOnMaster(unit string) bool {
+	return slices.ContainsFunc(m.targets.Of(unit), func(target levels.Target) bool {
+		return target.Group == levels.RoleMaster.String() && m.node().IsOptional(target, unit)
+	})
 }
 
-// PeerState adds what the machine has seen of a peer.
-type PeerState struct {
-	Peer
+// IsFinishedScript reports whether an ended unit is a script that has done its work within the time limit of its level. Such a unit does
+// not belong in MembersEnded.
+func (m *Machine) IsFinishedScript(member levels.Member) bool {
+	config := &m.state.Config
+	for _, target := range m.targets.Of(member.Unit) {
+		if member.ScriptTime == 0 || !m.targets.Active[target] {
+			continue
+		}
+		position := layout.StartPosition(target)
+		for _, sequence := range []levels.Sequence{levels.Init, position.Sequence} { // init also starts the targets of a role
+			settings := config.Sequences[sequence]
+			if member.ScriptTime <= cmp.Or(config.Components[member.Unit].Timeout, settings.Levels[position.Level].Timeout, settings.Timeout) {
+				return true
+			}
+		}
+	}
 
-	// ImprovedAt is when it last lost a fault or a doubt, and WorsenedAt when it last gained one.
-	ImprovedAt levels.Instant `json:"improved_at,omitempty"`
-	WorsenedAt levels.Instant `json:"worsened_at,omitempty"`
-	// SteadySince is when it became a target for a failback, or 0.
-	SteadySince levels.Instant `json:"steady_since,omitempty"`
-	// AbleSince is since when it can take over, and ClaimSince since when it may claim the role, or 0.
-	AbleSince  levels.Instant `json:"able_since,omitempty"`
-	ClaimSince levels.Instant `json:"claim_since,omitempty"`
+	return false
 }
 
-// UnitRestart counts the restarts of a unit in a row.
-type UnitRestart struct {
-	Unit     string `json:"unit"`
-	Attempts int    `json:"attempts"`
-	// Untried counts those that a stopped dependency has prevented. They delay the next one, but are no failures once the unit runs.
-	Untried int `json:"untried,omitempty"`
-	// WarmUps counts the attempts for a failing check since it last passed. Other attempts do not show that the unit is slow.
-	WarmUps int `json:"warm_ups,omitempty"`
-	// At is when the last attempt ended, or when the one in progress began.
-	At levels.Instant `json:"at"`
-	// Lasted is how long the unit had worked before that attempt, if it keeps failing.
-	Lasted time.Duration `json:"lasted,omitempty"`
-	// IsStopped means that something else has stopped the unit, or is doing so. IsInUpgrade means that a package manager was changing
-	// its package then, and StopsAlong that a unit which it requires was stopping too.
-	IsStopped   bool `json:"stopped,omitempty"`
-	IsInUpgrade bool `json:"in_upgrade,omitempty"`
-	StopsAlong  bool `json:"stops_along,omitempty"`
-	// IsUnconfigured means that the package manager has ended since, without configuring that package.
-	IsUnconfigured bool `json:"unconfigured,omitempty"`
-	// IsEndUnseen means that no agent has seen that stop, so that it may have been a crash.
-	IsEndUnseen bool `json:"end_unseen,omitempty"`
-	// IsStopping means that it was last seen on its way down.
-	IsStopping bool `json:"stopping,omitempty"`
-	// StartAt is afterCause if the recovery starts it after such a stop.
-	StartAt levels.Instant `json:"start_at,omitempty"`
-	// StopReason is set from the beginning of an attempt until the unit has started. systemd shows a stop like that by an operator.
-	StopReason string `json:"stop_reason,omitempty"`
-	// StoppingSince is set until the stop for a restart has ended. HasFailed means that the last start has failed.
-	StoppingSince levels.Instant `json:"stopping_since,omitempty"`
-	HasFailed     bool           `json:"has_failed,omitempty"`
-	// IsUnstarted means that a run has continued without the unit, and IsInterrupted that a stop has ended or prevented its start.
-	IsUnstarted   bool `json:"unstarted,omitempty"`
-	IsInterrupted bool `json:"interrupted,omitempty"`
-	// IsStuck means that it has survived SIGKILL. A start or a handover would wait for it in vain.
-	IsStuck bool `json:"stuck,omitempty"`
+// NewServices returns those of the last NewServicesObserved, sorted.
+func (m *Machine) NewServices() []string { return m.units.NewServices() }
+
+// HasRun reports whether one of NewServices has run on this node, so that the owner should take it from that list.
+func (m *Machine) HasRun(unit string) bool { return m.units.HasRun(unit) }
+
+// FailedStarts returns the units of the master whose last start on this node has failed, sorted. The owner keeps them for
+// Options.FailedStarts of the next boot.
+func (m *Machine) FailedStarts() []string { return m.units.FailedStarts() }
+
+// KeepsFailing returns a unit that fails again after each restart or move, or "", and until when that counts.
+func (m *Machine) KeepsFailing(now levels.Instant) (unit string, until levels.Instant) {
+	return m.units.KeepsFailing(now)
+}
+
+// IsPortAnswered reports whether a machine outside the cluster answers the check of a port on the node with that standing.
+func (m *Machine) IsPortAnswered(check string, on levels.Standing) bool {
+	return m.checks.IsPortAnswered(check, on)
 }

@@ -73,42 +73,21 @@ func isOwnService(unit string) bool {
 	return stoppable(unit) && !runsOthers && !names.IsInstance(unit, names.HooksUnit)
 }
 
-// isOptionalCallback reports whether continue is set for the callback or for its unit.
-func (m *Machine) isOptionalCallback(r *levels.Registration) bool {
-	return m.state.Config.Components[r.Unit].OnFailure == levels.PolicyContinue ||
-		m.isMadeOptional(&ParticipantState{Participant: levels.Participant{Name: r.Component, Position: r.Position}, Registration: *r})
-}
-
-// lastingTargets returns the targets that keep a unit running, the lowest first. A unit with one is a service of the cluster.
-func (m *Machine) lastingTargets(unit string) (targets []levels.Target) {
-	if m.targetByUnit[unit] == 0 {
-		return nil
-	}
-	for target := range m.members {
-		if !target.Momentary() && m.wants(target, unit) {
-			targets = append(targets, target)
-		}
-	}
-	slices.SortFunc(targets, compareHeights)
-
-	return targets
-}
-
 func (m *Machine) isOfMember(r *levels.Registration) bool {
-	return isTracked(r) && len(m.lastingTargets(r.Unit)) > 0
+	return isTracked(r) && len(m.targets.LastingOf(r.Unit)) > 0
 }
 
 // activeTarget returns the lowest target for which the unit runs now.
 func (m *Machine) activeTarget(unit string) (levels.Target, bool) {
-	return lists.Find(m.lastingTargets(unit), func(target levels.Target) bool { return m.isWanted(target, unit) })
+	return lists.Find(m.targets.LastingOf(unit), func(target levels.Target) bool { return m.isWanted(target, unit) })
 }
 
 // isSwitchedOff reports whether a service of the cluster is not meant to run in the present state of the node.
 func (m *Machine) isSwitchedOff(unit string) bool {
-	if _, isActive := m.activeTarget(unit); isActive || len(m.lastingTargets(unit)) == 0 {
+	if _, isActive := m.activeTarget(unit); isActive || len(m.targets.LastingOf(unit)) == 0 {
 		return false
 	}
-	isBetweenRoles := m.state.Role.Leads() && m.wantedBy(levels.RoleMaster, unit) && m.wantedBy(levels.RoleVice, unit)
+	isBetweenRoles := m.state.Role.Leads() && m.targets.WantedBy(levels.RoleMaster, unit) && m.targets.WantedBy(levels.RoleVice, unit)
 
 	return !isBetweenRoles && !slices.Contains(m.state.RetainedUnits, unit)
 }
@@ -144,6 +123,19 @@ func (m *Machine) forgetCallback(key registrationKey) {
 	m.noteDemoted(key)
 }
 
+// uselessUnits returns the units of which a component is unhealthy, or has failed to catch up.
+func (m *Machine) uselessUnits() map[string]bool {
+	units := map[string]bool{}
+	for _, unwell := range m.state.Unwell {
+		units[unwell.Registration.Unit] = true
+	}
+	for _, c := range m.state.Callbacks.CatchUps {
+		units[c.Unit] = units[c.Unit] || c.Failure != ""
+	}
+
+	return units
+}
+
 // callbackWake returns the earliest deadline of the tracking, or 0.
 func (m *Machine) callbackWake() (at levels.Instant) {
 	state := &m.state.Callbacks
@@ -168,11 +160,11 @@ func (m *Machine) unreadyComponents() (members []levels.MemberView) {
 	}
 	isListed := map[string]bool{}
 	add := func(r *levels.Registration, outcome levels.Outcome, reason string) {
-		if isListed[r.Component] || m.hasEnded(r.Unit) || m.unwellIndex(r.Client, r.Component) >= 0 {
+		if isListed[r.Component] || m.units.HasEnded(r.Unit) || m.unwellIndex(r.Client, r.Component) >= 0 {
 			return
 		}
 		member := levels.MemberView{Component: r.Component, Unit: r.Unit, Outcome: outcome, Reason: reason, Ended: true, IsUnready: true}
-		member.Target, member.Optional = levels.Target{Group: levels.Init.String(), Level: r.Position.Level}, m.isOptionalCallback(r)
+		member.Target, member.Optional = levels.Target{Group: levels.Init.String(), Level: r.Position.Level}, m.state.Config.isOptionalCallback(r)
 		if outcome == levels.OutcomeFailed && m.state.Role.Leads() {
 			member.Target.Group = m.state.Role.String()
 		}

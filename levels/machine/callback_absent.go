@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // The callbacks of a service are remembered when its connection ends, and their levels wait for it. The state of its unit tells whether it
@@ -70,13 +71,13 @@ func (m *Machine) forgetAbsent(key registrationKey) {
 
 // mustReturn reports whether a lasting absence is a fault. A service may well close its connection after its init.
 func (m *Machine) mustReturn(a *absentCallback) bool {
-	return !a.IsReplaced && len(m.lastingTargets(a.Unit)) > 0 && (a.Position.Sequence != levels.Init || a.CatchUp || a.HasLostBus)
+	return !a.IsReplaced && len(m.targets.LastingOf(a.Unit)) > 0 && (a.Position.Sequence != levels.Init || a.CatchUp || a.HasLostBus)
 }
 
 // rememberClients precedes the removal of the registrations whose connection has ended.
 func (m *Machine) rememberClients(hasEnded func(levels.Registration) bool, hasLostBus, wasUnwatched bool) {
 	for _, r := range m.state.Registrations {
-		a := absentCallback{Registration: r, HasLostBus: hasLostBus, WasUnwatched: wasUnwatched, Until: m.now.Add(blockedDelay)}
+		a := absentCallback{Registration: r, HasLostBus: hasLostBus, WasUnwatched: wasUnwatched, Until: m.now.Add(recovery.BlockedDelay)}
 		switch {
 		case !hasEnded(r), !isTracked(&r):
 		case !a.HasLostBus && !isOwnService(r.Unit), len(m.state.Callbacks.Absent) >= m.state.Config.MaxRegistrations:
@@ -91,10 +92,10 @@ func (m *Machine) rememberClients(hasEnded func(levels.Registration) bool, hasLo
 }
 
 func (m *Machine) returnDeadline() levels.Instant {
-	return m.now.Add(max(m.state.Config.RegistrationTimeout, blockedDelay))
+	return m.now.Add(max(m.state.Config.RegistrationTimeout, recovery.BlockedDelay))
 }
 
-// noteReturn ends the absence of a callback. Nothing says which registration is a program's last, so its others get blockedDelay. But a
+// noteReturn ends the absence of a callback. Nothing says which registration is a program's last, so its others get recovery.BlockedDelay. But a
 // new process with a new level is another version, for whose old levels of that sequence nothing needs to wait.
 func (m *Machine) noteReturn(r *levels.Registration) {
 	isNewLevel := m.absent(keyOf(r)) == nil
@@ -104,7 +105,7 @@ func (m *Machine) noteReturn(r *levels.Registration) {
 		case isNewLevel && a.Component == r.Component && a.Position.Sequence == r.Position.Sequence && a.PID != r.PID:
 			m.forgetCallback(keyOf(&a.Registration))
 		case a.Component == r.Component, a.Unit == r.Unit && !a.HasLostBus:
-			a.IsReplaced, a.IsOverdue, a.Failure, a.Until = true, false, "", m.now.Add(blockedDelay)
+			a.IsReplaced, a.IsOverdue, a.Failure, a.Until = true, false, "", m.now.Add(recovery.BlockedDelay)
 		}
 	}
 }
@@ -171,22 +172,21 @@ func (m *Machine) observeClientUnits(ev ClientUnitsObserved) {
 
 // noteEndedClient applies the state of a unit that is not active. A restart by the agent looks like a stop for a moment.
 func (m *Machine) noteEndedClient(a *absentCallback, member levels.Member) {
-	interruption := m.state.Recovery.Interruption
-	isRestarted := m.recovery().isSyncing(a.Unit) || interruption.IsActive && slices.Contains(interruption.Units, a.Unit)
-	isStopped := member.Outcome == levels.OutcomeDone && m.recovery().restartOf(a.Unit).StopReason == "" || m.IsFinishedScript(member)
+	isRestarted := m.state.Sync.units(m.targets)[a.Unit] || m.units.IsRestartedByOperator(a.Unit)
+	isStopped := member.Outcome == levels.OutcomeDone && !m.units.HasBegunRestart(a.Unit) || m.IsFinishedScript(member)
 	switch {
 	case member.Outcome == levels.OutcomeWaiting || isRestarted:
 		if !a.IsReplaced {
 			*a = absentCallback{Registration: a.Registration}
 		}
-	case isStopped, len(m.lastingTargets(a.Unit)) == 0:
+	case isStopped, len(m.targets.LastingOf(a.Unit)) == 0:
 		m.keepStopped(&a.Registration)
 		if i, isCalled := m.byComponent[a.Component]; isCalled {
 			m.state.Run.Participants[i].WasStopped = member.Outcome == levels.OutcomeDone
 		}
 		m.forgetCallback(keyOf(&a.Registration))
 	default:
-		*a = absentCallback{Registration: a.Registration, Failure: reasonOf(member)}
+		*a = absentCallback{Registration: a.Registration, Failure: member.FailureReason()}
 		if !m.mayEnd(&a.Registration) { // else the demote makes sure that no process is left
 			m.noteDemoted(keyOf(&a.Registration))
 		}
@@ -217,7 +217,7 @@ func (r *RunState) startsServices() bool {
 func (m *Machine) await(i int, r levels.Registration, reason string) {
 	m.closeInvocation(i)
 	p := &m.state.Run.Participants[i]
-	if p.Registration = r; m.isOptionalCallback(&r) {
+	if p.Registration = r; m.state.Config.isOptionalCallback(&r) {
 		p.Registration.OnFailure = levels.PolicyContinue
 	}
 	limit := cmp.Or(m.effectiveTimeout(p), defaultTimeout)
@@ -263,7 +263,7 @@ func (m *Machine) followAbsent(i int) {
 	case a.Failure == "", isReturning:
 	case !run.startsServices(), !isWanted:
 		m.finishParticipant(i, levels.OutcomePassed, a.reason())
-	case !p.HasStartedUnit && m.recovery().mayRestartUnits() && !m.state.IsPaused && !m.isOptionalCallback(&a.Registration):
+	case !p.HasStartedUnit && m.node().MayRestartUnits() && !m.state.IsPaused && !m.state.Config.isOptionalCallback(&a.Registration):
 		p.HasStartedUnit = true
 		m.state.Callbacks.Returning = append(m.state.Callbacks.Returning, unit)
 	default:

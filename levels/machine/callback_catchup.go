@@ -5,15 +5,21 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // A program that registers late has missed the calls that led to the node's role: those of init, and then those of promote or disqualify.
 // With Registration.CatchUp it gets them level by level, as calls that belong to no run. Without it they are only reported.
 
 const reasonCatchingUp = "it is catching up with the role of the node"
+
+// registrationPause is the time without a registration after which a program has made its last one.
+const registrationPause = 200 * time.Millisecond
 
 // catchUp is a missed call that has not succeeded yet.
 type catchUp struct {
@@ -53,11 +59,11 @@ func (m *Machine) hasSucceeded(component string) bool {
 }
 
 // noteLateStart handles a registration of a new process. A program registers one level at a time and in any order, so its first call waits
-// until it has paused for settleTime.
+// until it has paused for registrationPause.
 func (m *Machine) noteLateStart(r *levels.Registration, wasAbsent bool) {
 	state, run, isLate := &m.state.Callbacks, m.state.Run, m.hasPassed(r)
-	targets := m.lastingTargets(r.Unit)
-	isStartedByPromote := run != nil && run.Sequence == levels.Promote && len(targets) > 0 && !slices.ContainsFunc(targets, isOfAllRoles)
+	targets := m.targets.LastingOf(r.Unit)
+	isStartedByPromote := run != nil && run.Sequence == levels.Promote && len(targets) > 0 && !slices.ContainsFunc(targets, layout.IsOfAllRoles)
 	if isLate && (r.CatchUp || r.Position.Sequence != levels.Init || !isStartedByPromote) {
 		m.miss(r, advice.CallbackLate)
 	}
@@ -69,7 +75,7 @@ func (m *Machine) noteLateStart(r *levels.Registration, wasAbsent bool) {
 		if state.Registering == nil {
 			state.Registering = map[levels.ClientID]levels.Instant{}
 		}
-		state.Registering[r.Client] = m.now.Add(settleTime)
+		state.Registering[r.Client] = m.now.Add(registrationPause)
 	}
 }
 
@@ -92,7 +98,7 @@ func (m *Machine) missFailed() {
 	for i := range run.Participants {
 		p := &run.Participants[i]
 		r := &p.Registration
-		if !run.startsServices() || !r.CatchUp || p.Outcome != levels.OutcomePassed || !isTracked(r) || m.isOptionalCallback(r) {
+		if !run.startsServices() || !r.CatchUp || p.Outcome != levels.OutcomePassed || !isTracked(r) || m.state.Config.isOptionalCallback(r) {
 			continue
 		}
 		if m.registrationByKey[keyOf(r)] != 0 || m.absent(keyOf(r)) != nil {
@@ -159,7 +165,7 @@ func (m *Machine) refreshCatchUps() {
 
 // holdsOthers reports whether the higher levels of other programs wait for the call.
 func (m *Machine) holdsOthers(c *catchUp) bool {
-	return c.ID != 0 && m.catchUpFailure(c.Client) == "" && !m.isOptionalCallback(&c.Registration)
+	return c.ID != 0 && m.catchUpFailure(c.Client) == "" && !m.state.Config.isOptionalCallback(&c.Registration)
 }
 
 // advanceCatchUps begins the calls of the lowest level that is due.
@@ -209,7 +215,7 @@ func (m *Machine) endCatchUp(call *MasterCall, reason string) {
 	for i := range m.state.Callbacks.CatchUps {
 		if c := &m.state.Callbacks.CatchUps[i]; keyOf(&c.Registration) == keyOf(&call.Registration) {
 			c.Failure = fmt.Sprintf("its catch-up failed at %v: %s", c.Position, reason)
-			c.RetryAt = m.now.Add(doubling(c.Attempts, firstRetryDelay, maxRetryDelay))
+			c.RetryAt = m.now.Add(recovery.Doubling(c.Attempts, firstRetryDelay, maxRetryDelay))
 		}
 	}
 }

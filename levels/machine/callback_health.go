@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
 
 // UnwellComponent is a component whose client has reported that it is unhealthy. It counts like a member that
@@ -95,9 +96,7 @@ func (m *Machine) unwellMembers() []levels.MemberView {
 		if servesRole(&registration) && m.state.Role.Leads() {
 			target.Group = m.state.Role.String()
 		}
-		isOptional := m.isMadeOptional(&ParticipantState{
-			Participant: levels.Participant{Name: registration.Component, Position: startPosition(target)}, Registration: registration,
-		})
+		isOptional := m.state.Config.isMadeOptional(registration.Component, layout.StartPosition(target), registration.OnFailure)
 		members = append(members, levels.MemberView{
 			Component: registration.Component, Unit: registration.Unit, Target: target,
 			Outcome: levels.OutcomeFailed, Reason: unwell.Reason, Ended: true, Optional: isOptional,

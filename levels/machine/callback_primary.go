@@ -79,11 +79,15 @@ func (m *Machine) listPrimaries() {
 }
 
 func (m *Machine) mayEnd(r *levels.Registration) bool {
-	return isOwnService(r.Unit) && !m.isOptionalCallback(r)
+	return isOwnService(r.Unit) && !m.state.Config.isOptionalCallback(r)
 }
 
 // Primaries returns the units that count as the master's because their demote callbacks have not succeeded yet, sorted.
 func (m *Machine) Primaries() []string { return m.primariesOf(func(levels.Level) bool { return true }) }
+
+func (m *Machine) hasPrimaries() bool {
+	return len(m.state.Callbacks.Stopped) > 0 || slices.ContainsFunc(m.state.Callbacks.Undemoted, func(r levels.Registration) bool { return m.mayEnd(&r) })
+}
 
 func (m *Machine) primariesOf(matches func(levels.Level) bool) (units []string) {
 	units = slices.Concat(m.state.Callbacks.Stopped)
@@ -109,7 +113,7 @@ func (m *Machine) strayPrimaries() (strays []levels.Registration) {
 	}
 	isListed := map[string]bool{}
 	for _, r := range m.state.Callbacks.Undemoted {
-		if !isListed[r.Component] && !m.isOptionalCallback(&r) && (!isMaster || !m.mayEnd(&r)) {
+		if !isListed[r.Component] && !m.state.Config.isOptionalCallback(&r) && (!isMaster || !m.mayEnd(&r)) {
 			isListed[r.Component], strays = true, append(strays, r)
 		}
 	}

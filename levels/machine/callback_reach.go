@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"cmp"
 	"fmt"
 	"iter"
 	"maps"
@@ -10,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
 
 // A callback is called only if its unit runs at that level. So demote and shut stop a unit after its last callback, as long as it still
@@ -21,10 +21,6 @@ type plannedStop struct {
 	Unit   string        `json:"unit"`
 	Index  int           `json:"index"`
 	Mirror int           `json:"mirror"`
-}
-
-func compareHeights(a, b levels.Target) int {
-	return cmp.Or(cmp.Compare(a.Height(), b.Height()), compareTargets(a, b))
 }
 
 // knownCallbacks returns the registered callbacks, and then the absent ones.
@@ -48,7 +44,7 @@ func (m *Machine) callbackLevels(run *RunState) map[string][]int {
 	calledAt := map[string][]int{}
 	for r := range m.knownCallbacks() {
 		index, inside := run.LevelRange.Index(r.Position.Level)
-		if r.Position.Sequence == run.Sequence && inside && m.targetByUnit[r.Unit] > 0 && isTracked(r) {
+		if r.Position.Sequence == run.Sequence && inside && m.targets.IsMember(r.Unit) && isTracked(r) {
 			calledAt[r.Unit] = append(calledAt[r.Unit], index)
 		}
 	}
@@ -63,12 +59,12 @@ func (m *Machine) planStops(run *RunState) (stops []plannedStop) {
 		return nil
 	}
 	limit, earliest, below := run.LevelRange.Len(), run.LevelRange.Len(), 0
-	for _, target := range slices.SortedFunc(maps.Keys(m.members), compareHeights) {
+	for _, target := range slices.SortedFunc(maps.Keys(m.targets.Members), layout.CompareHeights) {
 		if target.Height() > below {
 			limit, below = earliest, target.Height()
 		}
 		mirror, isStopped := run.stopIndex(target)
-		for _, unit := range m.members[target] {
+		for _, unit := range m.targets.Members[target] {
 			if !isStopped || run.Sequence == levels.Demote && m.isRetained(target, run.retainedRole(), unit) {
 				continue
 			}
@@ -129,7 +125,7 @@ func withLateStops(run *RunState, index int, stages []Stage) []Stage {
 func (m *Machine) isWanted(target levels.Target, unit string) bool {
 	run := m.state.Run
 
-	return m.activeTargets[target] && (run == nil || !slices.ContainsFunc(run.LateStops, func(stop plannedStop) bool {
+	return m.targets.Active[target] && (run == nil || !slices.ContainsFunc(run.LateStops, func(stop plannedStop) bool {
 		return stop.Target == target && stop.Unit == unit && stop.Index < run.Index
 	}))
 }
@@ -143,7 +139,7 @@ func (m *Machine) missedCallbacks() (missed []levels.MissedCallback) {
 	}
 	reasons, isUnreachable := map[place]string{}, map[registrationKey]bool{}
 	for r := range m.knownCallbacks() {
-		if m.targetByUnit[r.Unit] == 0 || !isTracked(r) {
+		if !m.targets.IsMember(r.Unit) || !isTracked(r) {
 			continue
 		}
 		at := place{r.Unit, r.Position, r.CatchUp}
@@ -165,17 +161,17 @@ func (m *Machine) missedCallbacks() (missed []levels.MissedCallback) {
 
 // unreachableReason says why the unit of a callback does not run at its level, with the cure, or returns "".
 func (m *Machine) unreachableReason(r *levels.Registration) string {
-	targets, sequence, unit := m.lastingTargets(r.Unit), r.Position.Sequence, shell.Quote(r.Unit)
+	targets, sequence, unit := m.targets.LastingOf(r.Unit), r.Position.Sequence, shell.Quote(r.Unit)
 	if len(targets) == 0 {
 		return ""
 	}
-	target := targets[max(slices.IndexFunc(targets, isOfAllRoles), 0)]
+	target := targets[max(slices.IndexFunc(targets, layout.IsOfAllRoles), 0)]
 	role, _ := levels.ParseRole(target.Group)
-	switch isOfAll := isOfAllRoles(target); {
+	switch isOfAll := layout.IsOfAllRoles(target); {
 	case isOfAll && sequence != levels.Init && sequence != levels.Shut, !isOfAll && !role.Leads():
 	case sequence == levels.Init, sequence == levels.Promote:
-		runsAsVice := sequence == levels.Promote && m.wantedBy(levels.RoleVice, r.Unit) && m.wantedBy(levels.RoleMaster, r.Unit)
-		if !r.CatchUp && !runsAsVice && startPosition(target).Level.Rank() > r.Position.Level.Rank() {
+		runsAsVice := sequence == levels.Promote && m.targets.WantedBy(levels.RoleVice, r.Unit) && m.targets.WantedBy(levels.RoleMaster, r.Unit)
+		if !r.CatchUp && !runsAsVice && layout.StartPosition(target).Level.Rank() > r.Position.Level.Rank() {
 			return fmt.Sprintf(advice.CallbackBeforeStart, unit, target, r.Position.Level)
 		}
 	case !isOfAll && sequence != levels.Demote:

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
 
 // A service that was ended as a primary returns as a standby, unless an operator was stopping or removing it anyway.
@@ -17,8 +18,8 @@ func (m *Machine) planReturn(units []string) {
 	for _, unit := range units {
 		state := &m.state.Callbacks
 		isRemoved, isLeaving := state.Leaving[unit]
-		isStopped := isLeaving || slices.Contains(state.Stopped, unit) || m.recovery().restartOf(unit).IsStopped ||
-			m.hasEnded(unit) && !m.recovery().mayRestartUnits()
+		isStopped := isLeaving || slices.Contains(state.Stopped, unit) || m.units.IsStopped(unit) ||
+			m.units.HasEnded(unit) && !m.node().MayRestartUnits()
 		if !isRemoved && (!isStopped || slices.Contains(state.Restarting, unit)) && !slices.Contains(state.Returning, unit) {
 			state.Returning = append(state.Returning, unit)
 		}
@@ -36,13 +37,9 @@ func (m *Machine) noteRestarting(isObserved func(unit string) bool, ended []leve
 	}
 }
 
-func (m *Machine) noteRestartingMembers(isUnread func(unit string) bool, ended []levels.Member) {
-	m.noteRestarting(func(unit string) bool { return m.targetByUnit[unit] > 0 && !isUnread(unit) }, ended)
-}
-
 // outsidePrimaries returns the primaries that are no members, so that the recovery does not know of their stops.
 func (m *Machine) outsidePrimaries() []string {
-	return slices.DeleteFunc(m.Primaries(), func(unit string) bool { return m.targetByUnit[unit] > 0 })
+	return slices.DeleteFunc(m.Primaries(), func(unit string) bool { return m.targets.IsMember(unit) })
 }
 
 func (m *Machine) noteLeaving(unit string, isRemoved bool) {
@@ -53,12 +50,12 @@ func (m *Machine) noteLeaving(unit string, isRemoved bool) {
 }
 
 // noteRemovedPrimaries follows a change of the members. Their stop may not have begun yet, so no observation shows it.
-func (m *Machine) noteRemovedPrimaries(before map[string]int) {
+func (m *Machine) noteRemovedPrimaries(before *layout.Targets) {
 	state, outside := &m.state.Callbacks, m.outsidePrimaries()
 	maps.DeleteFunc(state.Leaving, func(unit string, _ bool) bool { return !slices.Contains(outside, unit) })
-	state.Returning = slices.DeleteFunc(state.Returning, func(unit string) bool { return before[unit] > 0 && m.targetByUnit[unit] == 0 })
+	state.Returning = slices.DeleteFunc(state.Returning, func(unit string) bool { return before.IsMember(unit) && !m.targets.IsMember(unit) })
 	for _, unit := range outside {
-		if before[unit] > 0 {
+		if before.IsMember(unit) {
 			m.noteLeaving(unit, true)
 		}
 	}
@@ -110,7 +107,7 @@ func (m *Machine) startReturning(observed []string, ended map[string]levels.Memb
 	var lowest levels.Target
 	for _, unit := range state.Returning {
 		switch target, _ := m.activeTarget(unit); {
-		case ended[unit].Outcome == levels.OutcomeWaiting, m.recovery().blocker(target, unit) != "":
+		case ended[unit].Outcome == levels.OutcomeWaiting, m.supervision().Blocker(target, unit, m.work()) != "":
 		case len(units) == 0 || target.Height() < lowest.Height():
 			lowest, units = target, []string{unit}
 		case target.Height() == lowest.Height():
@@ -124,8 +121,8 @@ func (m *Machine) startReturning(observed []string, ended map[string]levels.Memb
 		m.emit(ReportRestart{Unit: unit, Attempt: 1, Reason: "the role of the node needs its callbacks"})
 	}
 	// Units are started for a target. This one stays inactive.
-	state.Start = &Task{ID: m.nextTask(), Target: levels.SequenceTarget(levels.Position{levels.Shut, levels.Last}), Units: units, Since: m.now}
-	spared := m.recovery().sparedUnits(&SyncState{FailedOnly: true})
+	state.Start = &Task{ID: m.nextTask(), Target: levels.SequenceTarget(levels.Position{Sequence: levels.Shut, Level: levels.Last}), Units: units, Since: m.now}
+	spared := m.units.SparedInRestart()
 	spared = slices.DeleteFunc(spared, func(unit string) bool { return slices.Contains(units, unit) })
 	m.emit(StartUnits{Task: state.Start.ID, Target: state.Start.Target, Units: units, Since: m.now, Spared: spared})
 }
@@ -137,7 +134,7 @@ func (m *Machine) finishReturn(ev TaskFinished) {
 		state.Returning = slices.DeleteFunc(state.Returning, func(unit string) bool { return unit == member.Unit })
 		target, isWanted := m.activeTarget(member.Unit)
 		if !member.Outcome.Succeeded() {
-			m.recovery().reportEnded(levels.MemberView{Unit: member.Unit, Target: cmp.Or(target, levels.ReadyTarget()), Reason: reasonOf(member)}, false)
+			m.recovery().reportEnded(levels.MemberView{Unit: member.Unit, Target: cmp.Or(target, levels.ReadyTarget()), Reason: member.FailureReason()})
 
 			continue
 		}

@@ -16,7 +16,7 @@ func machineWithCallbacks(tb testing.TB, n int) *Machine {
 	machine := New(Options{Config: config, FirstTag: 1, Qualified: true})
 	for i := range n {
 		result := machine.Step(1, Registered{levels.Registration{
-			Component: fmt.Sprintf("c%d", i), Client: levels.ClientID(fmt.Sprintf(":%d", i%20)), Position: levels.Position{levels.Init, 5},
+			Component: fmt.Sprintf("c%d", i), Client: levels.ClientID(fmt.Sprintf(":%d", i%20)), Position: levels.Position{Sequence: levels.Init, Level: 5},
 		}})
 		if result.Err != nil {
 			tb.Fatal(result.Err)

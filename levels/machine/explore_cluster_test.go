@@ -72,7 +72,7 @@ func acrossLock(at newRegistration) exploreCase {
 		budgets: map[string]int{"time": 2, "named": 1, "promotes": 1, "up": 1, "elected": 1, "gone": 1},
 		extra: map[string]Event{
 			"named":    RoleChanged{Role: levels.RoleSpare, Term: 1, Master: "n2", Vice: "n3"},
-			"promotes": RoleHoldersObserved{Vice: RoleHolder{Node: "n3", State: levels.StateUp, Role: levels.RoleVice, RunningLevel: levels.Position{levels.Promote, 0}}},
+			"promotes": RoleHoldersObserved{Vice: RoleHolder{Node: "n3", State: levels.StateUp, Role: levels.RoleVice, RunningLevel: levels.Position{Sequence: levels.Promote, Level: 0}}},
 			"up":       RoleHoldersObserved{Vice: RoleHolder{Node: "n3", State: levels.StateUp, Role: levels.RoleVice}},
 			"elected":  RoleChanged{Role: levels.RoleMaster, Term: 2, Master: "n1"},
 			"gone":     RoleChanged{},
@@ -184,11 +184,11 @@ func countClusterStates(counts map[string]*int, before stateSummary, next move, 
 	count("vice elected master during the demote of its lock", next.name == "elected" && before.runs && before.run.Sequence == levels.Demote && before.op.Kind == levels.OperationDisqualify)
 
 	inBackoff := func(b *levels.PromoteBackoff) bool { return b != nil && b.Active }
-	count("back-off after a failed promote", !inBackoff(before.backoff) && inBackoff(after.machine.backoff()))
-	count("back-off expired", inBackoff(before.backoff) && !inBackoff(after.machine.backoff()) && ticked)
-	count("back-off ended by a retry", inBackoff(before.backoff) && after.machine.backoff() == nil && next.name == "again")
-	count("back-off ended by an unlock", inBackoff(before.backoff) && after.machine.backoff() == nil && next.name == "unlock")
-	count("back-off cleared by a promote", before.backoff != nil && after.machine.backoff() == nil && strings.HasPrefix(next.name, "done"))
+	count("back-off after a failed promote", !inBackoff(before.backoff) && inBackoff(after.machine.memory.Backoff(after.machine.node())))
+	count("back-off expired", inBackoff(before.backoff) && !inBackoff(after.machine.memory.Backoff(after.machine.node())) && ticked)
+	count("back-off ended by a retry", inBackoff(before.backoff) && after.machine.memory.Backoff(after.machine.node()) == nil && next.name == "again")
+	count("back-off ended by an unlock", inBackoff(before.backoff) && after.machine.memory.Backoff(after.machine.node()) == nil && next.name == "unlock")
+	count("back-off cleared by a promote", before.backoff != nil && after.machine.memory.Backoff(after.machine.node()) == nil && strings.HasPrefix(next.name, "done"))
 	count("canceled promote repeated in the same role", slices.ContainsFunc(result.Actions, func(a Action) bool {
 		started, ok := a.(ReportSequenceStarted)
 

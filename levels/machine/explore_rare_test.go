@@ -69,7 +69,7 @@ func (e *exploredState) summary() stateSummary {
 	if op := e.machine.state.Operation; op != nil {
 		s.op, s.successorWait = *op, clone(op.SuccessorWait)
 	}
-	s.backoff = e.machine.backoff()
+	s.backoff = e.machine.memory.Backoff(e.machine.node())
 	if run := e.machine.state.Run; run != nil {
 		s.run, s.runs, s.held = *run, true, run.Phase == levels.PhaseHeld
 		s.run.Participants = slices.Clone(run.Participants)

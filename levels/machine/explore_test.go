@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // exploredState is one state of the exploration: the machine and everything that is open around it.
@@ -76,7 +77,7 @@ func TestExploreInterleavings(t *testing.T) {
 
 func exploreCases() []exploreCase {
 	at := func(component string, sequence levels.Sequence, level levels.Level) Event {
-		return Registered{levels.Registration{Component: component, Client: ":1", Position: levels.Position{sequence, level}, Unit: component + ".service"}}
+		return Registered{levels.Registration{Component: component, Client: ":1", Position: levels.Position{Sequence: sequence, Level: level}, Unit: component + ".service"}}
 	}
 	master := RoleChanged{Role: levels.RoleMaster, Term: 1, Master: "n1"}
 	spare := RoleChanged{Role: levels.RoleSpare, Term: 1, Master: "n2"}
@@ -280,17 +281,17 @@ func (e *exploredState) canonical() Snapshot {
 	if snapshot.Release != nil {
 		left(&snapshot.Release.Deadline)
 	}
-	snapshot.Recovery, snapshot.Failures = RecoveryState{}, nil // TestRecoverySimulation covers them, apart from what the next lines keep
-	if b := e.machine.backoff(); b != nil {
+	snapshot.Recovery, snapshot.Failures = recovery.SavedLists{}, nil // TestRecoverySimulation covers them, apart from what the next lines keep
+	if b := e.machine.memory.Backoff(e.machine.node()); b != nil {
 		left(&b.Until)
 		left(&b.Since)
-		snapshot.Failures = append(snapshot.Failures, failure{
-			Kind: failedPromote, Role: b.Role, Count: b.Failures, At: b.Since, Until: b.Until, IsBarring: b.Active,
+		snapshot.Failures = append(snapshot.Failures, recovery.Failure{
+			Kind: "promote", Role: b.Role, Count: b.Failures, At: b.Since, Until: b.Until, IsBarring: b.Active,
 			RecentUntil: map[bool]levels.Instant{true: 1}[b.IsRecent],
 		})
 	}
-	if f := e.machine.gaveUp(); f != nil {
-		snapshot.Failures = append(snapshot.Failures, failure{Kind: f.Kind, Fault: f.Fault, Term: f.Term, RecentUntil: f.RecentUntil})
+	if f := e.machine.memory.GaveUp(e.machine.node()); f != nil {
+		snapshot.Failures = append(snapshot.Failures, recovery.Failure{Kind: f.Kind, Fault: f.Fault, Term: f.Term, RecentUntil: f.RecentUntil})
 	}
 	if snapshot.Operation != nil && snapshot.Operation.SuccessorWait != nil {
 		left(&snapshot.Operation.SuccessorWait.Until)

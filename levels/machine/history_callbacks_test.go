@@ -41,7 +41,7 @@ func (r *randomHistory) serviceEvent() {
 		for _, sequence := range []levels.Sequence{levels.Demote, levels.Promote, levels.Init} {
 			r.step(Registered{levels.Registration{
 				Component: name, Client: levels.ClientID(name), Unit: name + ".service", CatchUp: true,
-				Position: levels.Position{sequence, levels.Level(rapid.IntRange(-1, 0).Draw(r.t, "level"))},
+				Position: levels.Position{Sequence: sequence, Level: levels.Level(rapid.IntRange(-1, 0).Draw(r.t, "level"))},
 			}})
 		}
 	case 2:

@@ -80,12 +80,12 @@ func (r *randomHistory) config() Config {
 		}
 	}
 	config.Recovery.Listed = map[levels.Target][]string{} // an alias stands for every member
-	for _, target := range []levels.Target{levels.SequenceTarget(levels.Position{levels.Init, 0}), levels.RoleTarget(levels.RoleMaster, 0), levels.RoleTarget(levels.RoleMaster, 1)} {
+	for _, target := range []levels.Target{levels.SequenceTarget(levels.Position{Sequence: levels.Init, Level: 0}), levels.RoleTarget(levels.RoleMaster, 0), levels.RoleTarget(levels.RoleMaster, 1)} {
 		if rapid.Bool().Draw(r.t, "listed") {
 			config.Recovery.Listed[target] = []string{"alias.service"}
 		}
 	}
-	config.Components["a"] = ComponentConfig{Unit: "a.service", Required: []levels.Position{{levels.Init, 0}}}
+	config.Components["a"] = ComponentConfig{Unit: "a.service", Required: []levels.Position{{Sequence: levels.Init, Level: 0}}}
 	if rapid.Bool().Draw(r.t, "no required component") {
 		config.Components = map[string]ComponentConfig{"b": {OnFailure: levels.PolicyContinue, Timeout: 5 * time.Second}}
 	}
@@ -140,7 +140,7 @@ func (r *randomHistory) registered() Event {
 	}
 	return Registered{levels.Registration{
 		Component: rapid.SampledFrom([]string{"a", "b", "c", ""}).Draw(r.t, "component"), Client: r.client(),
-		Position:  levels.Position{levels.Sequence(rapid.IntRange(0, 6).Draw(r.t, "sequence")), r.level()},
+		Position:  levels.Position{Sequence: levels.Sequence(rapid.IntRange(0, 6).Draw(r.t, "sequence")), Level: r.level()},
 		OnFailure: levels.Policy(rapid.IntRange(0, 4).Draw(r.t, "policy")),
 		Unit:      rapid.SampledFrom([]string{"", "x.service", "a.service", "s.scope"}).Draw(r.t, "unit"),
 		CatchUp:   rapid.Bool().Draw(r.t, "catch-up"),
@@ -243,7 +243,7 @@ func (r *randomHistory) roleHolders() Event {
 	draw := func(role levels.Role) RoleHolder {
 		holder := RoleHolder{
 			Node: rapid.SampledFrom([]levels.NodeID{"n2", "n3"}).Draw(r.t, "holder"), Role: role, State: levels.StateUp,
-			RunningLevel: rapid.SampledFrom([]levels.Position{{}, {}, {levels.Promote, 0}}).Draw(r.t, "running"),
+			RunningLevel: rapid.SampledFrom([]levels.Position{{}, {}, {Sequence: levels.Promote, Level: 0}}).Draw(r.t, "running"),
 			Problem:      rapid.SampledFrom([]string{"", "held: naming failed"}).Draw(r.t, "problem"),
 		}
 		if holder.Problem != "" {

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // Result holds what one step decided.
@@ -41,26 +43,29 @@ type Options struct {
 type Machine struct {
 	state Snapshot
 
+	// These parts have their own state, which Save puts into the snapshot.
+	targets *layout.Targets
+	units   *recovery.Units
+	memory  *recovery.Memory
+	// startedTargets are the active targets that were not empty, and lostTargets those of them that have gone down.
+	startedTargets, lostTargets map[levels.Target]bool
+
 	// These fields are derived from state. Restore rebuilds them.
-	members                    map[levels.Target][]string
-	outcomes                   map[memberKey]levels.MemberView
-	activeTargets, lostTargets map[levels.Target]bool
-	startedTargets             map[levels.Target]bool
-	required                   map[levels.Position][]string
-	registrationByKey          map[registrationKey]levels.RegistrationID
-	registrationsAt            map[levels.Position][]levels.RegistrationID
-	perClient                  map[levels.ClientID]int
-	byTag                      map[levels.Tag]int
-	byComponent                map[string]int
-	byTask                     map[taskUnit]int
-	byMember                   map[participantKey]int
-	busyCount                  int
-	targetByUnit               map[string]int
+	checks            recovery.Checks
+	required          map[levels.Position][]string
+	registrationByKey map[registrationKey]levels.RegistrationID
+	registrationsAt   map[levels.Position][]levels.RegistrationID
+	perClient         map[levels.ClientID]int
+	byTag             map[levels.Tag]int
+	byComponent       map[string]int
+	byTask            map[taskUnit]int
+	byMember          map[participantKey]int
+	busyCount         int
 	// mayAwait is false if no participant has IsAwaited. It saves a scan in each step.
 	mayAwait bool
 
-	// lastSteps are the decisions behind the last steps of the recovery. They are only shown, so they are not saved.
-	lastSteps []levels.Decision
+	// facts are those at the end of the last step. The views read them.
+	facts *recovery.Facts
 
 	// These fields belong to the step in progress.
 	now    levels.Instant
@@ -112,9 +117,10 @@ func New(options Options) *Machine {
 		NextRegistration: 1,
 		NextOperation:    1,
 		NextTask:         1,
-		Recovery:         RecoveryState{FailedStarts: slices.Concat(options.FailedStarts)},
 	}}
+	machine.state.Recovery.FailedStarts = options.FailedStarts
 	machine.index()
+	machine.facts = machine.gatherFacts()
 
 	return machine
 }
@@ -129,31 +135,29 @@ func Restore(config Config, snapshot Snapshot) (*Machine, error) {
 	if snapshot.Config.Node == "" {
 		snapshot.Config = config
 	}
-	machine := &Machine{state: snapshot}
-	machine.state = machine.Save() // copies the lists
-	machine.state.Run = cloneRun(snapshot.Run)
-	machine.state.Members, machine.state.Outcomes = snapshot.Members, snapshot.Outcomes
-	machine.state.ActiveTargets, machine.state.Started, machine.state.Lost = snapshot.ActiveTargets, snapshot.Started, snapshot.Lost
+	machine := &Machine{state: snapshot.clone()}
 	machine.index()
 	if err := machine.Check(); err != nil {
 		return nil, fmt.Errorf("restore machine: %w", err)
 	}
+	machine.facts = machine.gatherFacts()
 
 	return machine, nil
 }
 
-// index builds the derived maps. It moves the lists of the snapshot that have a map into it.
+// index builds the parts and the derived maps. It takes what belongs to them out of the snapshot.
 func (m *Machine) index() {
-	m.members, m.outcomes = map[levels.Target][]string{}, map[memberKey]levels.MemberView{}
-	m.activeTargets, m.startedTargets, m.lostTargets = setOf(m.state.ActiveTargets), setOf(m.state.Started), setOf(m.state.Lost)
+	members := map[levels.Target][]string{}
 	for _, entry := range m.state.Members {
-		m.members[entry.Target] = slices.Clone(entry.Units)
+		members[entry.Target] = entry.Units
 	}
-	for _, outcome := range m.state.Outcomes {
-		m.outcomes[memberKey{outcome.Target, outcome.Unit}] = outcome
-	}
-	m.state.Members, m.state.Outcomes, m.state.ActiveTargets, m.state.Started, m.state.Lost = nil, nil, nil, nil, nil
-	m.countUnits()
+	m.targets = layout.New(members, setOf(m.state.ActiveTargets))
+	m.startedTargets = setOf(m.state.Started)
+	m.lostTargets = setOf(m.state.Lost)
+	m.state.savedTargets = savedTargets{}
+	m.units, m.memory = recovery.Restore(m.state.Saved)
+	m.state.Saved = recovery.Saved{}
+	m.checks = recovery.NewChecks(m.state.Checks)
 	m.indexConfig()
 	m.registrationByKey, m.registrationsAt = map[registrationKey]levels.RegistrationID{}, map[levels.Position][]levels.RegistrationID{}
 	m.perClient = map[levels.ClientID]int{}
@@ -249,6 +253,7 @@ func (m *Machine) Step(now levels.Instant, ev Event) Result {
 		m.advanceReconnect()
 		m.deliverPeerChanges()
 	}
+	m.facts = m.gatherFacts()
 	m.result.Wake = m.wake()
 	result := m.result
 	m.result = Result{}
@@ -322,7 +327,7 @@ func (m *Machine) applyObservation(ev Event) {
 	case ReloadObserved:
 		m.observeReload(ev)
 	case Configured:
-		m.noteStoppedServices(ev.Config.Recovery.Stopped)
+		m.supervision().NoteStoppedServices(ev.Config.Recovery.Stopped)
 		m.state.Config = ev.Config
 		m.indexConfig()
 		m.listPrimaries()
@@ -331,34 +336,28 @@ func (m *Machine) applyObservation(ev Event) {
 	case Ticked:
 		m.tick()
 	case Resumed:
-		m.observeInterruption(InterruptionObserved{}) // the process that would report its end is gone
+		m.supervision().ObserveInterruption(false, nil) // the process that would report its end is gone
 		m.resume()
-	default:
-		m.applyHealth(ev)
-	}
-}
-
-// applyHealth applies an observation on which the recovery or the calls for other nodes depend.
-func (m *Machine) applyHealth(ev Event) {
-	switch ev := ev.(type) {
 	case ChecksObserved:
-		m.state.Checks, m.state.NodeHealth = slices.Clone(ev.Checks), ev.NodeHealth
+		m.state.Checks = slices.Clone(ev.Checks)
+		m.state.NodeHealth = ev.NodeHealth
+		m.checks = recovery.NewChecks(ev.Checks)
 	case NewServicesObserved:
-		m.state.NewServices = ev.Units
+		m.units.ObserveNewServices(ev.Units)
 	case ClientUnitsObserved:
 		m.observeClientUnits(ev)
 	case PeersObserved:
-		m.observePeers(ev)
+		m.memory.ObservePeers(m.now, ev.Peers)
 	case NodesObserved:
 		m.observeNodes(ev)
 	case ResetsCounted:
-		m.recordResets(ev)
+		m.memory.NoteResets(m.node(), ev.Resets, ev.Until)
 	case PauseObserved:
 		m.state.IsPaused = ev.IsPaused
 	case InterruptionObserved:
-		m.observeInterruption(ev)
+		m.supervision().ObserveInterruption(ev.Active, ev.Units)
 	case SwitchoverRefused:
-		m.noteAnswer()
+		m.memory.NoteAnswer(m.now)
 	default:
 		// applyEvent handles requests.
 	}

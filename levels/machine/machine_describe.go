@@ -106,7 +106,7 @@ func (m *Machine) describeRun(text *strings.Builder, run *levels.RunView) {
 }
 
 func (m *Machine) describeGivingUp(text *strings.Builder) {
-	f := m.gaveUp()
+	f := m.memory.GaveUp(m.node())
 	if f == nil {
 		return
 	}

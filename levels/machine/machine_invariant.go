@@ -77,8 +77,7 @@ func (m *Machine) checkOperation(test func(string, bool)) {
 	test("operation-valid", op == nil || op.ID < m.state.NextOperation)
 	test("successor-wait", op == nil || op.SuccessorWait == nil ||
 		op.Released && m.state.Release == nil && op.SuccessorWait.Until != 0 && op.SuccessorWait.Role.Leads())
-	promote := m.recall(failedPromote, levels.Fault{})
-	test("backoff-ends", promote == nil || !promote.IsBarring || promote.Count > 0 && promote.RecentUntil != 0)
+	test("backoff-ends", m.memory.HasSoundBackoff())
 }
 
 func (m *Machine) checkLists(test func(string, bool)) {
@@ -96,11 +95,11 @@ func (m *Machine) checkLists(test func(string, bool)) {
 		func(f follower, r levels.Registration) bool { return f.ID == r.ID && f.Position == r.Position }))
 	test("subscriber-order", ascending(m.state.CancelSubscribers, func(c levels.ClientID) levels.ClientID { return c }))
 	lasting, up := true, true
-	for target := range m.activeTargets {
+	for target := range m.targets.Active {
 		lasting = lasting && !target.Momentary()
 	}
 	for target := range m.startedTargets {
-		up = up && m.activeTargets[target]
+		up = up && m.targets.Active[target]
 	}
 	for target := range m.lostTargets {
 		up = up && m.startedTargets[target]

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // busyMachine returns a machine during init, with a callback and a member in progress.
@@ -18,8 +19,8 @@ func busyMachine(t *testing.T) *Machine {
 
 	return machineAfter(t,
 		MembersObserved{Members: map[levels.Target][]string{{Group: "init", Level: 1}: {"m.service"}}},
-		Registered{levels.Registration{Component: "a", Client: ":1", Position: levels.Position{levels.Init, 0}}},
-		Registered{levels.Registration{Component: "b", Client: ":2", Position: levels.Position{levels.Init, 1}}},
+		Registered{levels.Registration{Component: "a", Client: ":1", Position: levels.Position{Sequence: levels.Init, Level: 0}}},
+		Registered{levels.Registration{Component: "b", Client: ":2", Position: levels.Position{Sequence: levels.Init, Level: 1}}},
 		CancellationSubscribed{":1"}, CancellationSubscribed{":2"},
 		RoleChanged{Role: levels.RoleMaster, Term: 1, Master: "n1"},
 		CallbackDone{Tag: 100, Client: ":1", OK: true},
@@ -94,7 +95,7 @@ func TestRestoreNamesBrokenInvariant(t *testing.T) {
 		{"successor-wait", []Event{shutdown}, func(s *Snapshot) {
 			s.Operation.Released, s.Operation.SuccessorWait = true, &SuccessorWait{Role: levels.RoleMaster}
 		}},
-		{"backoff-ends", nil, func(s *Snapshot) { s.Failures = []failure{{Kind: failedPromote, Count: 1, IsBarring: true}} }},
+		{"backoff-ends", nil, func(s *Snapshot) { s.Failures = []recovery.Failure{{Kind: "promote", Count: 1, IsBarring: true}} }},
 		{"leave-state", nil, func(s *Snapshot) { s.Leave = &LeaveCluster{Mode: levels.ModeReboot} }},
 		{"leave-state", nil, func(s *Snapshot) { s.State = levels.StateDown }},
 		{"ready-state", nil, func(s *Snapshot) { s.Ready = true }},

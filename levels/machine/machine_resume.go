@@ -69,7 +69,7 @@ func (m *Machine) resumeRun() {
 		if task.Deadline != 0 {
 			task.Deadline = max(task.Deadline, m.now.Add(secondAttemptLimit))
 		}
-		m.emit(m.reissue(*task, m.sparedBelow(task.Target)))
+		m.emit(m.reissue(*task, m.supervision().SparedBelow(task.Target)))
 	}
 	m.updateWake()
 }
@@ -81,7 +81,7 @@ func (m *Machine) reissuePlainStarts() {
 		return
 	}
 	for _, target := range m.StartedTargets() {
-		if target.Plain && len(m.members[target]) == 0 && !m.lostTargets[target] {
+		if target.Plain && len(m.targets.Members[target]) == 0 && !m.lostTargets[target] {
 			m.startPlain(target)
 		}
 	}

@@ -2,22 +2,23 @@ package machine
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
 
 // Services describes the services of this node, in the order of their targets. A unit of several targets occurs once.
 func (m *Machine) Services() []levels.ServiceView {
 	var list []levels.ServiceView
-	byUnit, ended := map[string]int{}, append(m.missingNow(), m.endedMembers()...)
-	for _, target := range slices.SortedFunc(maps.Keys(m.members), compareTargets) {
+	byUnit := map[string]int{}
+	ended := append(m.supervision().MissingNow(), m.facts.Ended()...)
+	ends := byPlace(ended)
+	for _, target := range layout.Sorted(m.targets.Members) {
 		if target.Momentary() {
 			continue
 		}
-		for _, unit := range m.members[target] {
-			service := m.service(target, unit, ended)
+		for _, unit := range m.targets.Members[target] {
+			service := m.service(target, unit, ends[layout.Place{Target: target, Unit: unit}])
 			if i, listed := byUnit[unit]; !listed {
 				byUnit[unit], list = len(list), append(list, service)
 			} else if !list[i].Wanted && (service.Wanted || service.State != levels.ServiceStopped) {
@@ -37,22 +38,22 @@ func (m *Machine) Services() []levels.ServiceView {
 	return list
 }
 
-func (m *Machine) service(target levels.Target, unit string, ended []levels.MemberView) levels.ServiceView {
-	last := m.outcomes[memberKey{target, unit}]
+// service describes one member. end is zero unless it has ended.
+func (m *Machine) service(target levels.Target, unit string, end levels.MemberView) levels.ServiceView {
+	last, _ := m.units.Outcome(target, unit)
 	service := levels.ServiceView{
 		Name: unit, Kind: levels.ServiceUnit, Unit: unit, Node: m.state.Config.Node, Target: target, Wanted: m.isWanted(target, unit),
 		State: levels.ServiceStopped,
 	}
-	end := slices.IndexFunc(ended, func(v levels.MemberView) bool { return v.Component == "" && v.Unit == unit && v.Target == target })
-	check := slices.IndexFunc(m.state.Checks, func(c levels.CheckView) bool { return c.Judges(unit) && c.State == levels.CheckFailing })
-	doubt := slices.IndexFunc(m.state.Checks, func(c levels.CheckView) bool { return c.Judges(unit) && c.IsInDoubt() })
+	failing, isFailing := m.checks.Judging(unit, func(c *levels.CheckView) bool { return c.State == levels.CheckFailing })
+	doubted, isInDoubt := m.checks.Judging(unit, (*levels.CheckView).IsInDoubt)
 	phase := m.taskState(target, unit)
 	switch {
 	case phase != "":
 		service.State = phase
-	case end >= 0:
-		service.State, service.Reason, service.Optional = serviceState(&ended[end]), ended[end].Reason, ended[end].Optional
-		service.EndUnseen = ended[end].IsEndUnseen
+	case end.Unit != "":
+		service.State, service.Reason, service.Optional = serviceState(&end), end.Reason, end.Optional
+		service.EndUnseen = end.IsEndUnseen
 	case last.Outcome == levels.OutcomeFailed, last.Outcome == levels.OutcomePassed:
 		service.State, service.Reason, service.Optional = levels.ServiceFailed, last.Reason, last.Outcome == levels.OutcomePassed
 	case !service.Wanted:
@@ -60,10 +61,10 @@ func (m *Machine) service(target levels.Target, unit string, ended []levels.Memb
 		service.Reason, service.Optional = cmp.Or(last.Reason, "its condition is not met"), true
 	case last.Outcome == levels.OutcomeWaiting, last.Outcome == levels.OutcomeRunning:
 		service.State = levels.ServiceStarting
-	case check >= 0:
-		service.State, service.Reason = levels.ServiceFailed, "check "+m.state.Checks[check].Name+" fails"
-	case doubt >= 0:
-		service.State, service.Reason = levels.ServiceUnknown, "check "+m.state.Checks[doubt].Name+" is not passing"
+	case isFailing:
+		service.State, service.Reason = levels.ServiceFailed, "check "+failing+" fails"
+	case isInDoubt:
+		service.State, service.Reason = levels.ServiceUnknown, "check "+doubted+" is not passing"
 	default:
 		service.State = levels.ServiceRunning
 	}

@@ -1,11 +1,11 @@
 package machine
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // Snapshot is the complete state of a Machine, returned by Save and read by Restore. Only this
@@ -59,37 +59,23 @@ type Snapshot struct {
 
 	Registrations     []levels.Registration `json:"registrations"`
 	CancelSubscribers []levels.ClientID     `json:"subscribed"`
-	Members           []TargetMembers       `json:"members"`
-	Outcomes          []levels.MemberView   `json:"outcomes"`
-	// ActiveTargets are the lasting targets whose level was reached. Started omits the empty ones,
-	// which were not started.
-	ActiveTargets []levels.Target `json:"up"`
-	Started       []levels.Target `json:"started"`
-	Lost          []levels.Target `json:"lost"`
-	Run           *RunState       `json:"run,omitempty"`
-	Sync          *SyncState      `json:"sync,omitempty"`
+
+	savedTargets
+	recovery.Saved
+
+	Run  *RunState  `json:"run,omitempty"`
+	Sync *SyncState `json:"sync,omitempty"`
 	// ReloadUntil is when a daemon-reload in progress ends at the latest; 0 = none.
 	ReloadUntil levels.Instant         `json:"reload_until,omitempty"`
 	Operation   *OperationState        `json:"operation,omitempty"`
 	Operations  []levels.OperationView `json:"operations"`
-	// Ended are the members of active targets that have ended after their start or that a sync could not start, sorted
-	// by target.
-	Ended []levels.MemberView `json:"ended,omitempty"`
 	// Unwell are the unhealthy components, in the order of their reports.
 	Unwell []UnwellComponent `json:"unwell,omitempty"`
-	// Missing is that of the last MembersObserved.
-	Missing []levels.Member `json:"missing,omitempty"`
 	// NodeHealth and Checks are the last ChecksObserved.
 	NodeHealth levels.NodeHealth  `json:"node_health,omitzero"`
 	Checks     []levels.CheckView `json:"checks,omitempty"`
-	// NewServices is the last NewServicesObserved.
-	NewServices []string `json:"new_services,omitempty"`
 	// IsPaused is the last PauseObserved.
 	IsPaused bool `json:"paused,omitempty"`
-	// Recovery is saved even if it is empty, because release 0.7 recovers nothing without it.
-	Recovery RecoveryState `json:"recovery"`
-	// Failures is the record of what has failed lately.
-	Failures []failure `json:"failures,omitempty"`
 	// MasterCalls are the open calls that belong to no run. ReadyMaster is the master that those for MasterChange concern.
 	MasterCalls []MasterCall `json:"master_calls,omitempty"`
 	ReadyMaster ReadyMaster  `json:"ready_master,omitzero"`
@@ -109,6 +95,16 @@ type Snapshot struct {
 	FormerMembers []levels.MemberView `json:"former,omitempty"`
 	// Callbacks is what outlasts a registration, see callback.go.
 	Callbacks callbackState `json:"callbacks,omitzero"`
+}
+
+// savedTargets is the form of the targets in a snapshot.
+type savedTargets struct {
+	Members []TargetMembers `json:"members"`
+	// ActiveTargets are the lasting targets whose level was reached. Started omits the empty ones,
+	// which were not started.
+	ActiveTargets []levels.Target `json:"up"`
+	Started       []levels.Target `json:"started"`
+	Lost          []levels.Target `json:"lost"`
 }
 
 // TargetMembers lists the units that a target wants.
@@ -252,6 +248,10 @@ type ParticipantState struct {
 	WasStopped bool `json:"was_stopped,omitempty"`
 }
 
+func (p ParticipantState) isLasting() bool {
+	return p.Kind == levels.KindMember && !p.Target.Momentary()
+}
+
 // Task is a start or stop of units whose TaskFinished is outstanding.
 type Task struct {
 	ID     levels.TaskID   `json:"id"`
@@ -330,52 +330,45 @@ type OperationState struct {
 	PreviousState levels.NodeState `json:"before"`
 }
 
-// memberKey identifies a unit of a target.
-type memberKey struct {
-	target levels.Target
-	unit   string
-}
-
 // Save returns a copy of the state, which later steps do not change.
 func (m *Machine) Save() Snapshot {
-	snapshot := m.state
-	snapshot.Registrations = slices.Clone(m.state.Registrations)
-	snapshot.CancelSubscribers = slices.Clone(m.state.CancelSubscribers)
-	snapshot.Operations = slices.Clone(m.state.Operations)
-	snapshot.Ended = slices.Clone(m.state.Ended)
-	snapshot.Unwell = slices.Clone(m.state.Unwell)
-	snapshot.Missing = slices.Clone(m.state.Missing)
-	snapshot.Checks = slices.Clone(m.state.Checks)
-	snapshot.RetainedUnits = slices.Clone(m.state.RetainedUnits)
-	snapshot.MasterCalls = slices.Clone(m.state.MasterCalls)
-	snapshot.Followers = cloneFollowers(m.state.Followers)
-	snapshot.NodeWatch = m.state.NodeWatch.clone()
-	snapshot.StoppedUnits = slices.Clone(m.state.StoppedUnits)
-	snapshot.FormerMembers = slices.Clone(m.state.FormerMembers)
-	snapshot.Callbacks = m.state.Callbacks.clone()
-	snapshot.Members, snapshot.Outcomes = nil, nil
-	for _, target := range slices.SortedFunc(maps.Keys(m.members), compareTargets) {
-		snapshot.Members = append(snapshot.Members, TargetMembers{target, slices.Clone(m.members[target])})
+	snapshot := m.state.clone()
+	snapshot.Saved = recovery.Save(m.units, m.memory)
+	snapshot.savedTargets = savedTargets{
+		ActiveTargets: layout.Sorted(m.targets.Active), Started: layout.Sorted(m.startedTargets), Lost: layout.Sorted(m.lostTargets),
 	}
-	for _, key := range slices.SortedFunc(maps.Keys(m.outcomes), compareKeys) {
-		snapshot.Outcomes = append(snapshot.Outcomes, m.outcomes[key])
+	for _, target := range layout.Sorted(m.targets.Members) {
+		snapshot.Members = append(snapshot.Members, TargetMembers{target, slices.Clone(m.targets.Members[target])})
 	}
-	snapshot.ActiveTargets = slices.SortedFunc(maps.Keys(m.activeTargets), compareTargets)
-	snapshot.Started = slices.SortedFunc(maps.Keys(m.startedTargets), compareTargets)
-	snapshot.Lost = slices.SortedFunc(maps.Keys(m.lostTargets), compareTargets)
-	snapshot.Failed = clone(m.state.Failed)
-	snapshot.Release = clone(m.state.Release)
-	snapshot.Leave = clone(m.state.Leave)
-	snapshot.Failures = slices.Clone(m.state.Failures)
-	snapshot.Recovery = m.state.Recovery.clone()
-	snapshot.Operation = clone(m.state.Operation)
-	if snapshot.Operation != nil {
-		snapshot.Operation.SuccessorWait = clone(snapshot.Operation.SuccessorWait)
-	}
-	snapshot.Run = cloneRun(m.state.Run)
-	snapshot.Sync = m.state.Sync.clone()
 
 	return snapshot
+}
+
+// clone copies everything that a later step may change in place.
+func (s Snapshot) clone() Snapshot {
+	s.Registrations = slices.Clone(s.Registrations)
+	s.CancelSubscribers = slices.Clone(s.CancelSubscribers)
+	s.Operations = slices.Clone(s.Operations)
+	s.Unwell = slices.Clone(s.Unwell)
+	s.Checks = slices.Clone(s.Checks)
+	s.RetainedUnits = slices.Clone(s.RetainedUnits)
+	s.MasterCalls = slices.Clone(s.MasterCalls)
+	s.Followers = cloneFollowers(s.Followers)
+	s.NodeWatch = s.NodeWatch.clone()
+	s.StoppedUnits = slices.Clone(s.StoppedUnits)
+	s.FormerMembers = slices.Clone(s.FormerMembers)
+	s.Callbacks = s.Callbacks.clone()
+	s.Failed = clone(s.Failed)
+	s.Release = clone(s.Release)
+	s.Leave = clone(s.Leave)
+	s.Operation = clone(s.Operation)
+	if s.Operation != nil {
+		s.Operation.SuccessorWait = clone(s.Operation.SuccessorWait)
+	}
+	s.Run = cloneRun(s.Run)
+	s.Sync = s.Sync.clone()
+
+	return s
 }
 
 func clone[T any](value *T) *T {
@@ -402,22 +395,4 @@ func cloneRun(run *RunState) *RunState {
 	run.UnitStops = slices.Clone(run.UnitStops)
 
 	return run
-}
-
-// compareTargets orders by group, then the plain target before the levels in ascending order.
-func compareTargets(a, b levels.Target) int {
-	return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(levelOrder(a), levelOrder(b)))
-}
-
-// levelOrder returns the position of a target within its group.
-func levelOrder(t levels.Target) int {
-	if t.Plain {
-		return -1
-	}
-
-	return t.Level.Rank()
-}
-
-func compareKeys(a, b memberKey) int {
-	return cmp.Or(compareTargets(a.target, b.target), cmp.Compare(a.unit, b.unit))
 }

@@ -8,22 +8,19 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
 
 // View returns a copy of the visible state.
 func (m *Machine) View() *levels.View {
 	view := m.ViewSummary()
 	view.Registrations = append(view.Registrations, m.state.Registrations...)
-	for _, target := range slices.SortedFunc(maps.Keys(m.members), compareTargets) {
-		for _, unit := range m.members[target] {
-			known, found := m.outcomes[memberKey{target, unit}]
-			if !found {
-				known = levels.MemberView{Unit: unit, Target: target}
-			}
-			if i := m.endedIndex(target, unit); i >= 0 {
-				known = view.EndedMembers[i]
-			}
-			view.Members = append(view.Members, known)
+	ended := byPlace(view.EndedMembers)
+	for _, target := range layout.Sorted(m.targets.Members) {
+		for _, unit := range m.targets.Members[target] {
+			last, _ := m.units.Outcome(target, unit)
+			untried := levels.MemberView{Unit: unit, Target: target}
+			view.Members = append(view.Members, cmp.Or(ended[layout.Place{Target: target, Unit: unit}], last, untried))
 		}
 	}
 	view.Pending, view.MissedCallbacks = m.openInvocations(), m.missedCallbacks()
@@ -32,6 +29,18 @@ func (m *Machine) View() *levels.View {
 	}
 
 	return view
+}
+
+// byPlace returns the first entry for each member, without the components.
+func byPlace(members []levels.MemberView) map[layout.Place]levels.MemberView {
+	first := make(map[layout.Place]levels.MemberView, len(members))
+	for _, member := range slices.Backward(members) {
+		if member.Component == "" {
+			first[layout.Place{Target: member.Target, Unit: member.Unit}] = member
+		}
+	}
+
+	return first
 }
 
 // ViewSummary returns a View without Registrations, Members, Pending, MissedCallbacks and the participants of the
@@ -46,15 +55,15 @@ func (m *Machine) ViewSummary() *levels.View {
 		Members:       []levels.MemberView{},
 		Operations:    append([]levels.OperationView{}, m.state.Operations...),
 		Pending:       []levels.InvocationView{},
-		LostTargets:   slices.SortedFunc(maps.Keys(m.lostTargets), compareTargets),
-		EndedMembers:  m.endedMembers(),
+		LostTargets:   layout.Sorted(m.lostTargets),
+		EndedMembers:  m.facts.Ended(),
 		Checks:        slices.Clone(m.state.Checks),
-		Faults:        m.faults(),
-		Recovery:      m.recoveryView(),
+		Faults:        m.facts.Faults(),
+		Recovery:      m.facts.View(),
 		NodeHealth:    m.state.NodeHealth,
 	}
-	view.MissingMembers, view.StrayPrimaries = m.missingNow(), m.strayPrimaries()
-	if view.FailedPromote = m.backoff(); view.FailedPromote != nil && view.FailedPromote.Active {
+	view.MissingMembers, view.StrayPrimaries = m.supervision().MissingNow(), m.strayPrimaries()
+	if view.FailedPromote = m.memory.Backoff(m.node()); view.FailedPromote != nil && view.FailedPromote.Active {
 		view.Barred = view.FailedPromote
 	}
 	if op := m.state.Operation; op != nil {
@@ -78,7 +87,7 @@ func (m *Machine) Clients() []levels.ClientID {
 // StartedTargets returns the lasting targets that were started and not stopped, lost ones included,
 // sorted.
 func (m *Machine) StartedTargets() []levels.Target {
-	return slices.SortedFunc(maps.Keys(m.startedTargets), compareTargets)
+	return layout.Sorted(m.startedTargets)
 }
 
 // MayRunUnitsOf reports whether units of the role may be started: the node has the role, is about to
@@ -173,33 +182,15 @@ func (m *Machine) UnitInfo() levels.Info {
 	return info
 }
 
-// Expects reports whether a target wants the unit, and whether the unit must run now: an active target has started it, and
-// it has not ended since, or systemd is about to start it again.
-func (m *Machine) Expects(unit string) (isMember, mustRun bool) {
-	for target, members := range m.members {
-		if slices.Contains(members, unit) {
-			isMember = true
-			i := m.endedIndex(target, unit)
-			hasEnded := i >= 0 && m.state.Ended[i].Outcome != levels.OutcomeWaiting
-			mustRun = mustRun || m.activeTargets[target] && m.isObserved(target, unit) && !hasEnded
-		}
-	}
-
-	return isMember, mustRun
-}
-
 // RunsOnAllNodes reports whether the unit belongs to a target that every node starts, whatever its role.
-func (m *Machine) RunsOnAllNodes(unit string) bool {
-	return m.hasMember(func(target levels.Target, other string) bool { return other == unit && isOfAllRoles(target) })
-}
+func (m *Machine) RunsOnAllNodes(unit string) bool { return m.targets.RunsOnAllNodes(unit) }
 
 // StartTimeout returns the longest time that a level gives the unit to start.
 func (m *Machine) StartTimeout(unit string) (limit time.Duration) {
-	for target := range m.members {
-		if position := startPosition(target); m.wants(target, unit) {
-			sequence := m.state.Config.Sequences[position.Sequence]
-			limit = max(limit, cmp.Or(m.state.Config.Components[unit].Timeout, sequence.Levels[position.Level].Timeout, sequence.Timeout))
-		}
+	for _, target := range m.targets.Of(unit) {
+		position := layout.StartPosition(target)
+		sequence := m.state.Config.Sequences[position.Sequence]
+		limit = max(limit, cmp.Or(m.state.Config.Components[unit].Timeout, sequence.Levels[position.Level].Timeout, sequence.Timeout))
 	}
 
 	return limit

@@ -139,7 +139,7 @@ func (m *Machine) observeNode(node *watchedNode, observed NodeObservation) {
 		return
 	}
 	if isPresent(node.Reported) && node.Boot != "" && m.now >= node.StaleUntil {
-		m.reportNode(node, levels.PeerChange{observed.Node, observed.Address, levels.PeerLost})
+		m.reportNode(node, levels.PeerChange{Node: observed.Node, Address: observed.Address, Event: levels.PeerLost})
 	}
 	node.Boot, node.StaleUntil, node.IsSuspect = observed.Boot, 0, false
 }

@@ -221,7 +221,7 @@ func (m *Machine) finishOperation(result levels.OperationResult, reason string) 
 		m.setStateAndRole(op.PreviousState, m.state.Role)
 		m.state.PromoteAgain = m.state.PromoteAgain || op.Clients.HasCalled && m.state.Role.Leads()
 	}
-	m.recovery().noteOperationEnd(op, result)
+	m.memory.NoteOperationEnd(m.node(), op.Kind, op.By, result)
 	view := op.OperationView
 	view.Step, view.Result, view.Error, view.Ended = "ended", result, reason, m.now
 	m.state.Operations = append(m.state.Operations, view)

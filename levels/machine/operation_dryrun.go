@@ -117,7 +117,7 @@ func (m *Machine) describePlannedRun(run *RunState, stopped dryRun) []string {
 			}
 			if stage.Kind == StageInvoke {
 				actions = append(actions, m.describeCalls(run, level, stopped)...)
-				stage = startStage(levels.SequenceTarget(levels.Position{run.Sequence, level}))
+				stage = startStage(levels.SequenceTarget(levels.Position{Sequence: run.Sequence, Level: level}))
 			}
 			actions = append(actions, m.describeStage(stage, stopped)...)
 		}
@@ -131,7 +131,7 @@ func (m *Machine) describePlannedRun(run *RunState, stopped dryRun) []string {
 
 func (m *Machine) describeCalls(run *RunState, level levels.Level, stopped dryRun) (actions []string) {
 	for r := range m.knownCallbacks() {
-		if r.Position != (levels.Position{run.Sequence, level}) {
+		if r.Position != (levels.Position{Sequence: run.Sequence, Level: level}) {
 			continue
 		}
 		switch a := m.absent(keyOf(r)); {
@@ -155,7 +155,7 @@ func (m *Machine) describeCalls(run *RunState, level levels.Level, stopped dryRu
 func (m *Machine) describeStage(stage Stage, stopped dryRun) []string {
 	target, units := stage.Target, stage.Units
 	if len(units) == 0 {
-		units = slices.DeleteFunc(slices.Clone(m.members[target]), func(u string) bool { return m.isRetained(target, stage.RetainedRole, u) })
+		units = slices.DeleteFunc(slices.Clone(m.targets.Members[target]), func(u string) bool { return m.isRetained(target, stage.RetainedRole, u) })
 	}
 	if stage.Kind == StageStop {
 		units = slices.Concat(units, m.formerOf(target))

@@ -174,7 +174,7 @@ func (m *Machine) unmetRolePreconditions(ev OperationRequested) []levels.Problem
 	reasons = append(reasons, m.heldReasons(ev.Kind)...)
 	switch ev.Kind {
 	case levels.OperationQualify:
-		if backoff := m.recovery().backoff(); m.state.Qualified && (backoff == nil || !backoff.IsRecent) {
+		if backoff := m.memory.Backoff(m.node()); m.state.Qualified && (backoff == nil || !backoff.IsRecent) {
 			reasons = append(reasons, levels.NewProblem(levels.ProblemNoChange, "the node is not locked"))
 		}
 	case levels.OperationDisqualify:

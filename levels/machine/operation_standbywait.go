@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
 
 // In a shutdown of all nodes with replicas, each node stops in two parts. First the standbys stop the clients of the master, whose last
@@ -48,7 +49,7 @@ func (m *Machine) StandbyWait() (isPlanned, isReached bool) {
 
 // HasReplicas reports whether a service runs in both roles. An in-sync set makes a replica too, but only the owner knows those.
 func (m *Machine) HasReplicas() bool {
-	return m.hasMember(func(_ levels.Target, unit string) bool { return m.runsInBothRoles(unit) })
+	return m.targets.HasOnMaster(func(_ levels.Target, unit string) bool { return m.runsInBothRoles(unit) })
 }
 
 // abortStandbyWait ends the wait for other nodes, and reports whether there was one. A forced shutdown then continues. After any other,
@@ -80,7 +81,7 @@ func (m *Machine) planClientPart(ev OperationRequested) (part clientPart) {
 	for level := range run.LevelRange.All() {
 		mirror := run.InitLevelRange.Len() - 1 - part.ShutLevels
 		isAbove := level != levels.Last && mirror >= 0 && (levels.Target{Level: run.InitLevelRange.At(mirror)}).Height() >= lowest
-		if ofClients, ofReplicas := m.calledAt(&part, levels.Position{levels.Shut, level}); ofReplicas || ofClients && !isAbove {
+		if ofClients, ofReplicas := m.calledAt(&part, levels.Position{Sequence: levels.Shut, Level: level}); ofReplicas || ofClients && !isAbove {
 			break
 		}
 		part.ShutLevels++
@@ -91,7 +92,7 @@ func (m *Machine) planClientPart(ev OperationRequested) (part clientPart) {
 
 // calledAt reports whom a level calls. The groups wait for the second part, but no unit waits for them.
 func (m *Machine) calledAt(part *clientPart, position levels.Position) (clients, replicas bool) {
-	clients = len(m.members[levels.SequenceTarget(position)]) > 0
+	clients = len(m.targets.Members[levels.SequenceTarget(position)]) > 0
 	for r := range m.knownCallbacks() {
 		if r.Position == position && r.Component != names.GroupsComponent {
 			isReplica := m.isOfReplica(part, r)
@@ -122,7 +123,7 @@ func (m *Machine) skipsCall(run *RunState, r *levels.Registration) bool {
 func (m *Machine) callsClients(part *clientPart, sequence levels.Sequence) bool {
 	levelRange := m.levelRange(sequence)
 	for index := range levelRange.Len() {
-		if clients, _ := m.calledAt(part, levels.Position{sequence, levelRange.At(index)}); clients && (sequence != levels.Shut || index < part.ShutLevels) {
+		if clients, _ := m.calledAt(part, levels.Position{Sequence: sequence, Level: levelRange.At(index)}); clients && (sequence != levels.Shut || index < part.ShutLevels) {
 			return true
 		}
 	}
@@ -136,7 +137,7 @@ func (m *Machine) clientSequences(op *OperationState) []levels.Sequence {
 		return nil
 	}
 	part, role := &op.Clients, m.state.Role
-	hasClients := slices.ContainsFunc(slices.Collect(maps.Keys(m.members)), func(t levels.Target) bool { return len(m.clientsOf(part, t)) > 0 })
+	hasClients := slices.ContainsFunc(slices.Collect(maps.Keys(m.targets.Members)), func(t levels.Target) bool { return len(m.clientsOf(part, t)) > 0 })
 
 	return slices.DeleteFunc([]levels.Sequence{levels.Demote, levels.Disqualify, levels.Shut}, func(sequence levels.Sequence) bool {
 		isDue := sequence == levels.Shut || role.Leads() || sequence == levels.Disqualify && role == levels.RoleSpare
@@ -174,15 +175,15 @@ func (m *Machine) clientStages(run *RunState, index int, usual []Stage) (stages 
 // noteClientRun makes the clients new members, so that a sync starts them again if the shutdown fails.
 func (m *Machine) noteClientRun(op *OperationState, sequence levels.Sequence) {
 	op.Clients.Done |= 1 << sequence
-	for target := range m.members {
+	for target := range m.targets.Members {
 		for _, unit := range m.clientsOf(&op.Clients, target) {
-			delete(m.outcomes, memberKey{target, unit})
+			m.units.ForgetOutcome(target, unit)
 		}
 	}
 }
 
 func runsOnVice(target levels.Target) bool {
-	return isOfAllRoles(target) || target.Group == levels.RoleVice.String()
+	return layout.IsOfAllRoles(target) || target.Group == levels.RoleVice.String()
 }
 
 // clientsOf returns the members of a target that can stop while the replicas run on. A replica may need the levels below its own, and
@@ -193,14 +194,14 @@ func (m *Machine) clientsOf(part *clientPart, target levels.Target) []string {
 		return nil
 	}
 
-	return slices.DeleteFunc(slices.Clone(m.members[target]), func(unit string) bool {
-		return target.Height() == lowest && (m.isReplica(part, unit) || !isService(unit))
+	return slices.DeleteFunc(slices.Clone(m.targets.Members[target]), func(unit string) bool {
+		return target.Height() == lowest && (m.isReplica(part, unit) || !layout.IsService(unit))
 	})
 }
 
 // replicaHeight returns the height of the highest replica, or 0.
 func (m *Machine) replicaHeight(part *clientPart) (highest int) {
-	for target, units := range m.members {
+	for target, units := range m.targets.Members {
 		if runsOnVice(target) && slices.ContainsFunc(units, func(unit string) bool { return m.isReplica(part, unit) }) {
 			highest = max(highest, target.Height())
 		}
@@ -210,7 +211,7 @@ func (m *Machine) replicaHeight(part *clientPart) (highest int) {
 }
 
 func (m *Machine) runsInBothRoles(unit string) bool {
-	return m.wantedBy(levels.RoleMaster, unit) && m.wantedBy(levels.RoleVice, unit) && isService(unit)
+	return m.targets.IsOfBothRoles(unit) && layout.IsService(unit)
 }
 
 func (m *Machine) isReplica(part *clientPart, unit string) bool {

@@ -1,11 +1,10 @@
 package machine
 
 import (
-	"cmp"
 	"slices"
-	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
 
 // Without an explicit on_failure, a change of role does not fail for a service that outlasts its time. The service is killed, and its
@@ -13,12 +12,6 @@ import (
 
 // maxLateKills bounds the attempts after the time limit.
 const maxLateKills = 2
-
-// The rules for a unit that is too busy to answer.
-const (
-	ruleWorking     levels.Rule = "working"
-	ruleNoTimeLimit levels.Rule = "no time limit"
-)
 
 // finishesStop reports whether the stop of the participant is completed by force.
 func (m *Machine) finishesStop(p *ParticipantState) bool {
@@ -30,20 +23,7 @@ func (m *Machine) finishesStop(p *ParticipantState) bool {
 	isEmergency := run.LostLease || run.Fenced || m.isForced(run)
 	isOrderly := !isEmergency && run.Phase != levels.PhaseCancelling
 
-	return isOrderly && m.followsDefault(p) && slices.ContainsFunc(m.members[p.Target], isService)
-}
-
-// restartStopLimit returns the time that the unit has to stop for a restart in place, or 0 if that is left to systemd. The restart belongs
-// to no level, so it gets the longest time of demote.
-func (m *Machine) restartStopLimit(unit string) time.Duration {
-	limit := m.sequenceLimit(levels.Demote)
-	for _, level := range m.state.Config.Sequences[levels.Demote].Levels {
-		if limit != 0 {
-			limit = max(limit, level.Timeout)
-		}
-	}
-
-	return cmp.Or(m.state.Config.Components[unit].Timeout, limit)
+	return isOrderly && m.state.Config.followsDefault(p) && slices.ContainsFunc(m.targets.Members[p.Target], layout.IsService)
 }
 
 // killOverdue handles the deadline of a stop by a kill and a new deadline. It returns false if the participant must fail instead.
@@ -79,7 +59,7 @@ func (m *Machine) noteKilled(ev TaskFinished) {
 	case outcome == levels.OutcomeAlready && m.busyCount > 1:
 		m.handleMemberFinished(p.Task, levels.Member{Unit: p.Name, Outcome: levels.OutcomeDone})
 	case outcome == levels.OutcomeFailed && (p.WasKilled || ev.Members[0].IsStuck):
-		m.ensureRestart(p.Name).IsStuck = true
+		m.units.MarkStuck(p.Name)
 		m.failParticipant(i, "it survives SIGKILL")
 		m.stopTimedOutMember(i)
 	default:
@@ -90,44 +70,27 @@ func (m *Machine) noteKilled(ev TaskFinished) {
 // noteForcedStop marks a member that has outlasted the last attempt to stop it. A promote would wait for it in vain, and so would a move.
 func (m *Machine) noteForcedStop(p *ParticipantState, hasStopped bool) {
 	if p.StopAttempts == 2 && !hasStopped {
-		m.ensureRestart(p.Name).IsStuck = true
+		m.units.MarkStuck(p.Name)
 	}
-}
-
-// isHung reports whether a unit is killed instead of stopped. A process that neither answers nor works would ignore SIGTERM, and clients
-// would wait for the timeout. A unit with a configured or a long stop time is spared, because it may need that time to save its data. A
-// stop time of a few seconds, as nginx has, does not count.
-func (m *Machine) isHung(fault *localFault) bool {
-	return fault.isSilent() && m.state.Config.Components[fault.unit].Timeout == 0 && fault.check.StopTime < secondAttemptLimit
-}
-
-// workEnd returns until when a service of the master alone may fail its check while it works without pause. Its stop would have to
-// wait for the same work, so a move or a restart would only add to the outage.
-func (m *Machine) workEnd(fault *localFault) due {
-	if !fault.check.IsOccupied || !m.runsHereAlone(fault) || fault.check.StopTime == 0 {
-		return due{}
-	}
-	limit := min(fault.check.StopTime, cmp.Or(m.restartStopLimit(fault.unit), fault.check.StopTime))
-	if limit >= never.Sub(fault.since) {
-		return due{never, ruleNoTimeLimit}
-	}
-
-	return due{fault.since.Add(limit), ruleWorking}
 }
 
 // hungUnitStages kills the hung units when a move for a fault begins. One that the vice runs too is left alone, unless the demote has
 // to talk to it.
 func (m *Machine) hungUnitStages(run *RunState) []Stage {
-	var units []string
-	hasSteps := len(targetsOfGroup(m.members, levels.Demote.String())) > 0 ||
+	if op := m.operationOf(run); op == nil || op.By != levels.ByFailedMember { // an operator's command kills nothing
+		return nil
+	}
+	hasSteps := len(targetsOfGroup(m.targets.Members, levels.Demote.String())) > 0 ||
 		slices.ContainsFunc(m.state.Registrations, func(r levels.Registration) bool { return r.Position.Sequence == levels.Demote })
-	for _, fault := range m.localFaults() {
-		wouldDelayDemote := fault.isOfMaster() && (hasSteps || !m.isRetained(fault.target, levels.RoleVice, fault.unit))
-		if m.isHung(&fault) && (wouldDelayDemote || slices.Contains(m.Primaries(), fault.unit)) {
-			units = append(units, fault.unit)
+	primaries := m.Primaries()
+	var units []string
+	for _, fault := range m.gatherFacts().Hung() {
+		wouldDelayDemote := fault.IsOfMaster() && (hasSteps || !m.isRetained(fault.Target, levels.RoleVice, fault.Unit))
+		if wouldDelayDemote || slices.Contains(primaries, fault.Unit) {
+			units = append(units, fault.Unit)
 		}
 	}
-	if op := m.operationOf(run); op == nil || op.By != levels.ByFailedMember || len(units) == 0 {
+	if len(units) == 0 {
 		return nil
 	}
 

@@ -10,6 +10,8 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // sync starts the missing units of levels that have been reached, one target after the other. A
@@ -19,7 +21,7 @@ func (m *Machine) sync(ev SyncRequested) error {
 		return m.syncUnit(ev.Unit, ev.EvenIfSkipped)
 	}
 	if m.state.Run == nil && !ev.NewOnly {
-		m.forget(func(f failure) bool { return f.Kind == gaveUpWith })
+		m.memory.ForgetGivingUp()
 	}
 	switch {
 	case m.isStalled() && m.state.Sync == nil && !ev.NewOnly:
@@ -46,9 +48,10 @@ func (m *Machine) syncUnit(unit string, evenIfSkipped bool) error {
 	if !m.isAtRest() || m.state.Sync != nil {
 		return fmt.Errorf("start %s: %w: the node is starting or stopping units; repeat the command when that has ended", unit, levels.ErrBusy)
 	}
-	queue := slices.DeleteFunc(slices.SortedFunc(maps.Keys(m.activeTargets), compareSync), func(t levels.Target) bool { return !m.wants(t, unit) })
+	queue := m.targets.ActiveOf(unit)
 	for _, target := range queue {
-		if evenIfSkipped && !m.isStalled() && !m.hasEnded(unit) && m.outcomes[memberKey{target, unit}].Outcome == levels.OutcomeSkipped {
+		last, _ := m.units.Outcome(target, unit)
+		if evenIfSkipped && !m.isStalled() && !m.units.HasEnded(unit) && last.Outcome == levels.OutcomeSkipped {
 			m.setMemberOutcome(target, levels.Member{Unit: unit, Outcome: levels.OutcomeWaiting})
 		}
 	}
@@ -58,41 +61,13 @@ func (m *Machine) syncUnit(unit string, evenIfSkipped bool) error {
 	return nil
 }
 
-// HasNewMembers reports whether a target that has been reached has a member that the machine has neither tried to start nor deferred.
-func (m *Machine) HasNewMembers() bool {
-	for target := range m.activeTargets {
-		for _, unit := range m.members[target] {
-			if _, isTried := m.outcomes[memberKey{target, unit}]; !isTried && !m.hasEnded(unit) {
-				return true
-			}
-		}
-	}
-
-	return false
-}
-
-// compareSync orders the targets as they were started: init, the roles, the plain targets.
-func compareSync(a, b levels.Target) int {
-	rank := func(t levels.Target) int {
-		switch {
-		case t.Group == levels.Init.String():
-			return 0
-		case !t.Plain:
-			return 1
-		default:
-			return 2
-		}
-	}
-	return cmp.Or(cmp.Compare(rank(a), rank(b)), compareTargets(a, b))
-}
-
 // syncNext starts the next target with missing units.
 func (m *Machine) syncNext() {
 	sync := m.state.Sync
 	for len(sync.Queue) > 0 || sync.Repeat {
 		if len(sync.Queue) == 0 {
 			sync.Repeat = false
-			sync.Queue = slices.SortedFunc(maps.Keys(m.activeTargets), compareSync)
+			sync.Queue = slices.SortedFunc(maps.Keys(m.targets.Active), layout.CompareStarts)
 
 			continue
 		}
@@ -102,7 +77,8 @@ func (m *Machine) syncNext() {
 		if sync.Only != "" {
 			missing, all = slices.DeleteFunc(slices.Clone(missing), func(unit string) bool { return unit != sync.Only }), false
 		}
-		isTaken := func(unit string) bool { return sync.Beside.hasUnit(m, unit) }
+		taken := sync.Beside.units(m.targets)
+		isTaken := func(unit string) bool { return taken[unit] }
 		units := m.deferBlocked(target, slices.DeleteFunc(slices.Clone(missing), isTaken))
 		if len(units) == 0 {
 			if m.lostTargets[target] && target.Plain && sync.Only == "" {
@@ -129,7 +105,7 @@ func (m *Machine) syncNext() {
 
 // syncLimit returns the time limit of the unit in init, or 0.
 func (m *Machine) syncLimit(unit string) time.Duration {
-	return cmp.Or(m.state.Config.Components[unit].Timeout, m.sequenceLimit(levels.Init))
+	return cmp.Or(m.state.Config.Components[unit].Timeout, m.state.Config.sequenceLimit(levels.Init))
 }
 
 // syncDeadline returns the end of the longest limit plus the slack. It is 0 if one of the units has no limit.
@@ -145,28 +121,22 @@ func (m *Machine) syncDeadline(limits []time.Duration, slack time.Duration) leve
 // true if none was active before, so that the target itself must be started.
 func (m *Machine) missingMembers(target levels.Target) (units []string, all bool) {
 	if sync := m.state.Sync; sync.FailedOnly {
-		for _, ended := range m.state.Ended {
-			if ended.Target == target && ended.Outcome == levels.OutcomeFailed && (sync.Units == nil || slices.Contains(sync.Units, ended.Unit)) {
-				units = append(units, ended.Unit)
-			}
-		}
-
-		return units, false
+		return lists.Filter(m.units.FailedIn(target), func(unit string) bool { return sync.Units == nil || slices.Contains(sync.Units, unit) }), false
 	}
 	if m.lostTargets[target] {
-		return m.members[target], true
+		return m.targets.Members[target], true
 	}
 	all = true
-	for _, unit := range m.members[target] {
-		i := m.endedIndex(target, unit)
-		ended := i >= 0 && m.state.Ended[i].Ended
+	for _, unit := range m.targets.Members[target] {
+		last, _ := m.units.Outcome(target, unit)
+		ended := m.units.HasEndedAfterStart(target, unit)
 		all = all && !ended
-		if ended && !m.state.Sync.NewOnly || !ended && !m.outcomes[memberKey{target, unit}].Outcome.Succeeded() {
+		if ended && !m.state.Sync.NewOnly || !ended && !last.Outcome.Succeeded() {
 			units = append(units, unit)
 		}
 	}
 
-	return units, all && len(units) == len(m.members[target])
+	return units, all && len(units) == len(m.targets.Members[target])
 }
 
 // syncFinished records the results of one target and continues with the next.
@@ -205,33 +175,22 @@ func (m *Machine) settleRestart(member levels.Member) {
 	}
 }
 
-// finishSync records the result of one member. One that did not start is listed with those that have ended.
+// finishSync records the result of one member.
 func (m *Machine) finishSync(target levels.Target, member levels.Member) {
-	if m.keepInterrupted(target, member) {
-		return
+	if !m.targets.Wants(target, member.Unit) {
+		m.rememberFormer(target, member.Unit)
 	}
-	i := m.endedIndex(target, member.Unit)
-	hasEnded := i >= 0 && m.state.Ended[i].Ended && !m.isUnstarted(member.Unit)
-	member = m.failIfMissed(target, member, hasEnded && slices.Contains(m.state.Sync.Units, member.Unit))
-	hasRun := succeededToStart(m.outcomes[memberKey{target, member.Unit}].Outcome) || m.recall(wasStopped, levels.Fault{Name: member.Unit}) != nil
-	isFault := member.Outcome == levels.OutcomeFailed && (hasRun || m.isNew(member.Unit))
-	if isFault && !m.state.Sync.FailedOnly && m.mayRestartUnits() {
-		m.ensureRestart(member.Unit).IsUnstarted = true // it is no longer merely stopped
-		m.markFailed(target, member.Unit, reasonOf(member))
+	sync := m.state.Sync
+	m.supervision().FinishStart(target, member, recovery.Sync{IsRestart: slices.Contains(sync.Units, member.Unit), IsOfFailed: sync.FailedOnly})
+}
+
+// sparedUnits returns the stopped units that a sync must not start as dependencies. An operator's sync starts them anyway.
+func (m *Machine) sparedUnits(sync *SyncState) []string {
+	if !sync.FailedOnly {
+		return nil
 	}
-	m.setMemberOutcome(target, member)
-	if m.noteStart(target, member); m.isUnstarted(member.Unit) && m.wants(target, member.Unit) {
-		m.markFailed(target, member.Unit, reasonOf(member))
-		m.ensureRestart(member.Unit).IsUnstarted = !m.continuesWithout(target, member.Unit)
-	} else if m.restartOf(member.Unit).StopReason != "" && m.wants(target, member.Unit) { // why it was stopped matters less now
-		m.ensureRestart(member.Unit).StopReason = reasonOf(member)
-		m.markFailed(target, member.Unit, reasonOf(member))
-	}
-	m.forgetEnded(func(old levels.MemberView) bool { return old.Target == target && old.Unit == member.Unit && !old.Ended })
-	if !m.wants(target, member.Unit) || member.Outcome != levels.OutcomeFailed || m.endedIndex(target, member.Unit) >= 0 {
-		return
-	}
-	m.listEnded(levels.MemberView{Unit: member.Unit, Target: target, Outcome: levels.OutcomeFailed, Reason: member.Reason})
+
+	return m.units.SparedInRestart()
 }
 
 // A restart in place is a sync of some units. Several may be in progress, so that a slow unit does not keep another one down.
@@ -264,22 +223,30 @@ func (m *Machine) selectSync(matches func(*SyncState) bool) bool {
 	return false
 }
 
-// isSyncing reports whether a sync restarts the unit, or starts it now.
-func (m *Machine) isSyncing(unit string) bool { return m.state.Sync.hasUnit(m, unit) }
-
-// hasUnit is isSyncing for this sync and those beside it. It is false for nil.
-func (s *SyncState) hasUnit(m *Machine, unit string) bool {
-	if s == nil {
-		return false
+// units returns a new set of those that this sync and the ones beside it restart, or start now. The sync may be nil.
+func (s *SyncState) units(targets *layout.Targets) map[string]bool {
+	set := map[string]bool{}
+	for ; s != nil; s = s.Beside {
+		inTask := s.Task.Units
+		if len(inTask) == 0 {
+			inTask = targets.Members[s.Task.Target]
+		}
+		for _, unit := range inTask {
+			set[unit] = set[unit] || !slices.Contains(s.Settled, unit)
+		}
+		for _, unit := range s.Units {
+			set[unit] = true
+		}
 	}
-	isInTask := slices.Contains(s.Task.Units, unit) || len(s.Task.Units) == 0 && m.wants(s.Task.Target, unit)
 
-	return slices.Contains(s.Units, unit) || isInTask && !slices.Contains(s.Settled, unit) || s.Beside.hasUnit(m, unit)
+	return set
 }
 
 // SyncedUnits returns the observed units whose state a sync is changing.
 func (m *Machine) SyncedUnits() []string {
-	return slices.DeleteFunc(m.ObservedUnits(), func(unit string) bool { return !m.isSyncing(unit) })
+	synced := m.state.Sync.units(m.targets)
+
+	return slices.DeleteFunc(m.ObservedUnits(), func(unit string) bool { return !synced[unit] })
 }
 
 func (s *SyncState) clone() *SyncState {

@@ -1,16 +1,13 @@
 package machine
 
 import (
-	"fmt"
-	"os"
-	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // TestPackedFaultsMayBeCut checks that every prefix that gossip may carry keeps the number of faults and invents no name.
@@ -45,10 +42,10 @@ func TestUnitKeepsFailingFromItsThirdRestart(t *testing.T) {
 
 func requireKeepsFailing(t *testing.T, newServices []string) {
 	t.Helper()
-	const unit, lasts = "a.service", 6 * time.Second
+	const unit, lasts, vainRestarts = "a.service", 6 * time.Second, 3
 	running := []levels.Member{{Unit: unit, Outcome: levels.OutcomeDone}}
 	config := DefaultConfig("n1")
-	config.OnMemberFailure = map[levels.Role]FailureAction{levels.RoleMaster: FailureRestart}
+	config.OnMemberFailure = map[levels.Role]recovery.FailureAction{levels.RoleMaster: recovery.FailureRestart}
 	machine := machineAfter(t, Configured{Config: config}, MembersObserved{Members: map[levels.Target][]string{levels.ReadyTarget(): {unit}}},
 		RoleChanged{Role: levels.RoleMaster, Term: 1, Master: "n1"}, TaskFinished{Task: 1, Members: running}, PeersObserved{},
 		NewServicesObserved{Units: newServices})
@@ -75,7 +72,7 @@ func TestStartsThatAStopHasPreventedAreNoFailures(t *testing.T) {
 	for need, want := range map[string]string{"db.service": "", "": unit} {
 		running := []levels.Member{{Unit: unit, Outcome: levels.OutcomeDone}}
 		config := DefaultConfig("n1")
-		config.OnMemberFailure = map[levels.Role]FailureAction{levels.RoleMaster: FailureRestart}
+		config.OnMemberFailure = map[levels.Role]recovery.FailureAction{levels.RoleMaster: recovery.FailureRestart}
 		machine := machineAfter(t, Configured{Config: config}, MembersObserved{Members: map[levels.Target][]string{levels.ReadyTarget(): {unit}}},
 			RoleChanged{Role: levels.RoleMaster, Term: 1, Master: "n1"}, TaskFinished{Task: 1, Members: running}, PeersObserved{})
 		now, failed := levels.Instant(time.Second), []levels.Member{{Unit: unit, Outcome: levels.OutcomeFailed, StoppedNeed: need}}
@@ -90,27 +87,5 @@ func TestStartsThatAStopHasPreventedAreNoFailures(t *testing.T) {
 		if got, _ := machine.KeepsFailing(now); got != want {
 			t.Errorf("with the stopped need %q: got %q\n%s", need, got, machine.Describe())
 		}
-	}
-}
-
-func TestManualHasTheTableOfTheRecovery(t *testing.T) {
-	t.Parallel()
-	page, err := os.ReadFile("../../contrib/man/cssc-recovery.7.scd")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var got, want []string
-	heading := regexp.MustCompile(`(?m)^\*([a-z ]+)\*: (the role stays)?.* the unit is (left alone)?`)
-	for _, row := range heading.FindAllStringSubmatch(string(page), -1) {
-		got = append(got, fmt.Sprint(row[1], row[2] != "", row[3] != ""))
-	}
-	isNever := func(at func(*Machine, *localFault) levels.Instant) bool {
-		return reflect.ValueOf(at).Pointer() == reflect.ValueOf(notAtAll).Pointer()
-	}
-	for _, row := range situations() {
-		want = append(want, fmt.Sprint(string(row.rule), isNever(row.moveAt), isNever(row.restartAt)))
-	}
-	if !slices.Equal(got, want) {
-		t.Errorf("the rows of the manual, with whether the role stays and the unit is left alone:\ngot  %q\nwant %q", got, want)
 	}
 }

@@ -17,7 +17,9 @@ const (
 
 func (r *RunState) level() levels.Level { return r.LevelRange.At(r.Index) }
 
-func (r *RunState) position() levels.Position { return levels.Position{r.Sequence, r.level()} }
+func (r *RunState) position() levels.Position {
+	return levels.Position{Sequence: r.Sequence, Level: r.level()}
+}
 
 func (r *RunState) atLast() bool { return r.Index == r.LevelRange.Len()-1 }
 
@@ -142,7 +144,7 @@ func (m *Machine) invokeAll() {
 	m.awaitAbsent()
 	target := levels.SequenceTarget(position)
 	m.markActive(target)
-	if len(m.members[target]) > 0 && !m.unitsLeftToSystemd() && !m.skipsCall(run, &levels.Registration{Position: position}) {
+	if len(m.targets.Members[target]) > 0 && !m.unitsLeftToSystemd() && !m.skipsCall(run, &levels.Registration{Position: position}) {
 		m.startUnblocked(target)
 	}
 	missing := run.MissingComponents

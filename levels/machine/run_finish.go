@@ -45,11 +45,11 @@ func (m *Machine) applyCompletedRun(run *RunState) {
 		m.state.Ready = true
 		m.missPromote()
 		m.setStateAndRole(levels.StateUp, m.state.Role)
-		m.recovery().clearBackoff()
+		m.memory.ClearBackoff(m.node())
 		m.reportReady()
 		m.finishStart(levels.ResultDone, "")
 	case levels.Promote:
-		m.recovery().clearBackoff()
+		m.memory.ClearBackoff(m.node())
 		m.reportReady()
 	case levels.Demote:
 		m.state.PromoteAgain = false // the node has given up the role
@@ -100,7 +100,7 @@ func (m *Machine) applyFailedRun(run *RunState, reason string) {
 		m.finishStart(levels.ResultFailed, reason)
 	case levels.Promote:
 		m.state.MustReleaseRole, m.state.PromoteAgain = true, false
-		m.recovery().recordPromoteFailure(run.To, reason, run.firstFailure())
+		m.memory.NotePromoteFailure(m.node(), run.To, reason, run.firstFailure())
 	case levels.Demote:
 		m.state.Failed = nil // the operation reports the reason, and the node promotes again
 		m.state.PromoteAgain = m.state.Role.Leads()

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
 
 // A unit can leave its target while it runs: by cssc detach, a removed link or another configuration. If a role has
@@ -15,15 +16,15 @@ import (
 func (m *Machine) rememberFormer(target levels.Target, unit string) {
 	role, _ := levels.ParseRole(target.Group)
 	former := levels.MemberView{Target: target, Unit: unit}
-	if role.Leads() && m.activeTargets[target] && !m.stopsAsMember(former) && !slices.Contains(m.state.FormerMembers, former) {
+	if role.Leads() && m.targets.Active[target] && !m.stopsAsMember(former) && !slices.Contains(m.state.FormerMembers, former) {
 		m.state.FormerMembers = append(m.state.FormerMembers, former)
 	}
 }
 
 // stopsAsMember reports whether an active target of the same role, or of all roles, wants the unit.
 func (m *Machine) stopsAsMember(former levels.MemberView) bool {
-	for target := range m.activeTargets {
-		if m.wants(target, former.Unit) && (target.Group == former.Target.Group || isOfAllRoles(target)) {
+	for target := range m.targets.Active {
+		if m.targets.Wants(target, former.Unit) && (target.Group == former.Target.Group || layout.IsOfAllRoles(target)) {
 			return true
 		}
 	}
@@ -72,7 +73,7 @@ func (m *Machine) rememberUnstopped(record *levels.RunRecord) {
 	for _, unit := range record.Unstopped() {
 		former := levels.MemberView{Target: levels.RoleTarget(record.From, 0), Unit: unit} // the last target that a demote stops
 		isPrimary := slices.Contains(m.Primaries(), unit)                                  // it has its own list
-		if !m.wantedBy(record.From, unit) && !isPrimary && !slices.Contains(m.state.FormerMembers, former) {
+		if !m.targets.WantedBy(record.From, unit) && !isPrimary && !slices.Contains(m.state.FormerMembers, former) {
 			m.state.FormerMembers = append(m.state.FormerMembers, former)
 		}
 	}
@@ -102,5 +103,5 @@ func (m *Machine) FormerMembers(role levels.Role) []string {
 		}
 	}
 
-	return slices.DeleteFunc(units, func(unit string) bool { return m.wantedBy(role, unit) })
+	return slices.DeleteFunc(units, func(unit string) bool { return m.targets.WantedBy(role, unit) })
 }

@@ -126,7 +126,7 @@ func reachedAtLeast(levelRange levels.LevelRange, level levels.Level, index int)
 func (m *Machine) servesEveryRole() bool {
 	run := m.state.Run
 	position := run.position()
-	if len(m.members[levels.SequenceTarget(position)]) > 0 || run.atLast() && len(m.members[levels.ReadyTarget()]) > 0 {
+	if len(m.targets.Members[levels.SequenceTarget(position)]) > 0 || run.atLast() && len(m.targets.Members[levels.ReadyTarget()]) > 0 {
 		return true
 	}
 

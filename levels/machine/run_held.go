@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // heldRun returns the held run of the sequence, or an error that names the operator's command.
@@ -182,14 +183,9 @@ const (
 	maxRetryDelay   = 30 * time.Second
 )
 
-// doubling returns a delay that doubles with each attempt, up to a limit.
-func doubling(attempts int, first, limit time.Duration) time.Duration {
-	return min(first<<min(max(attempts-1, 0), 16), limit)
-}
-
 // retryDelay returns the delay before the next automatic retry of the level.
 func (r *RunState) retryDelay() time.Duration {
-	return doubling(r.Retries+1, firstRetryDelay, maxRetryDelay)
+	return recovery.Doubling(r.Retries+1, firstRetryDelay, maxRetryDelay)
 }
 
 func (p ParticipantState) awaitsRetry() bool {

@@ -159,7 +159,7 @@ func (m *Machine) killRoleMembers() {
 	}
 	keep := m.roleTargets(run.To)
 	for _, target := range m.targetsOfRole(run.From) {
-		units := slices.DeleteFunc(slices.Clone(m.members[target]), func(unit string) bool {
+		units := slices.DeleteFunc(slices.Clone(m.targets.Members[target]), func(unit string) bool {
 			return slices.ContainsFunc(run.Participants, func(p ParticipantState) bool { return p.Busy && p.Name == unit && p.StopAttempts == 2 })
 		})
 		m.forgetTarget(target)
@@ -173,7 +173,7 @@ func (m *Machine) killRoleMembers() {
 // cssc-units(7).
 func (m *Machine) effectivePolicy(participant *ParticipantState) levels.Policy {
 	run := m.state.Run
-	policy, explicit := m.configuredPolicy(participant)
+	policy, explicit := m.state.Config.policy(participant.Name, participant.Position, participant.Registration.OnFailure)
 	switch {
 	case run.Sequence == levels.Demote && run.LostLease && (!explicit || policy == levels.PolicyAbort || policy == levels.PolicyRetry):
 		return levels.PolicyFence
@@ -187,25 +187,12 @@ func (m *Machine) effectivePolicy(participant *ParticipantState) levels.Policy {
 	}
 }
 
-// configuredPolicy returns the policy of the component, the level, the registration or the
-// sequence, in this order. The result explicit is false if it is that of the sequence.
-func (m *Machine) configuredPolicy(participant *ParticipantState) (policy levels.Policy, explicit bool) {
-	sequence := m.state.Config.Sequences[participant.Position.Sequence]
-	policy = cmp.Or(
-		m.state.Config.Components[participant.Name].OnFailure,
-		sequence.Levels[participant.Position.Level].OnFailure,
-		participant.Registration.OnFailure,
-	)
-
-	return cmp.Or(policy, sequence.OnFailure, defaultPolicy(participant.Position.Sequence)), policy != levels.PolicyInherit
-}
-
 // effectiveTimeout returns the time limit of the participant, in the same order of precedence. It is 0 if that is left to systemd.
 func (m *Machine) effectiveTimeout(participant *ParticipantState) time.Duration {
 	run := m.state.Run
 	sequence := m.state.Config.Sequences[run.Sequence]
 	if participant.Kind == levels.KindMember && m.getsOwnTime(participant) {
-		sequence.Timeout = m.sequenceLimit(run.Sequence)
+		sequence.Timeout = m.state.Config.sequenceLimit(run.Sequence)
 	}
 
 	return cmp.Or(

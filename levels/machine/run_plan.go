@@ -58,7 +58,7 @@ func (m *Machine) planRoleChange() planStep {
 	run := func(sequence levels.Sequence, to levels.Role, cause string) planStep {
 		return planStep{kind: stepRun, sequence: sequence, from: from, to: to, cause: cause, lost: m.lostLease(sequence)}
 	}
-	switch {
+	switch lettingGo := m.memory.LettingGo(m.node()); {
 	case to == levels.RoleUnknown, m.state.State != levels.StateJoining && m.state.State != levels.StateInitializing && m.state.State != levels.StateUp:
 		return planStep{}
 	case m.state.State == levels.StateJoining:
@@ -71,8 +71,8 @@ func (m *Machine) planRoleChange() planStep {
 		}
 
 		return run(levels.Init, to, fmt.Sprintf("joined as %v", to))
-	case m.recovery().lettingGo() != nil && from.Leads():
-		return run(levels.Demote, levels.RoleSpare, "another node may serve better: "+m.recovery().lettingGo().Fault.String())
+	case lettingGo != nil && from.Leads():
+		return run(levels.Demote, levels.RoleSpare, "another node may serve better: "+lettingGo.Fault.String())
 	case m.state.MustReleaseRole && from.Leads():
 		return run(levels.Demote, levels.RoleSpare, "promote failed")
 	case m.state.MustReleaseRole, m.state.DesiredRole == levels.RoleMaster && !to.Leads() && !from.Leads():

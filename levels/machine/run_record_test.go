@@ -36,7 +36,7 @@ func TestOldRecordsAreReadable(t *testing.T) {
 func TestWaitsAreBounded(t *testing.T) {
 	t.Parallel()
 	machine := machineAfter(t,
-		Registered{levels.Registration{Component: "a", Client: ":1", Position: levels.Position{levels.Init, 0}}},
+		Registered{levels.Registration{Component: "a", Client: ":1", Position: levels.Position{Sequence: levels.Init, Level: 0}}},
 		RoleChanged{Role: levels.RoleMaster, Term: 1, Master: "n1"})
 	now := levels.Instant(10)
 	step := func(event Event) {

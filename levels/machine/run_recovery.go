@@ -2,8 +2,9 @@ package machine
 
 import "github.com/cssc-ha/cssc/levels"
 
-// recoveryPart is all that runs, operations and callbacks ask of the recovery or tell it. They call it through [Machine.recovery], and a
-// test forbids any other way, so that they can be read without it. If nothing fails, no call changes the course of a sequence.
+// recoveryPart is all that runs, operations and callbacks ask of the files of the recovery in this package, or tell them. They call it
+// through [Machine.recovery], and a test forbids any other way, so that they can be read without it. If nothing fails, no call changes the
+// course of a sequence.
 type recoveryPart interface {
 	// The recovery takes its steps between those of a run. Each result says whether it has done something.
 
@@ -15,12 +16,7 @@ type recoveryPart interface {
 	// A run asks before it starts something, because a failed or stopped unit may forbid that.
 
 	stallReason() string                                        // why the callbacks of the level must wait
-	blocker(target levels.Target, unit string) string           // the lower member that keeps this one from starting
 	deferBlocked(target levels.Target, units []string) []string // the units that may start; the recovery takes over the others
-	sparedBelow(target levels.Target) (units []string)          // the stopped units that a start must not pull in
-	sparedUnits(sync *SyncState) (units []string)               // the same outside a run
-	mayRestartUnits() bool                                      // whether the settings allow a restart
-	restartOf(unit string) UnitRestart                          // whether somebody has stopped the unit
 
 	// It reports the results of its participants. Without an explicit on_failure, the recovery decides what follows.
 
@@ -28,10 +24,7 @@ type recoveryPart interface {
 	noteFailure(p *ParticipantState)                                    // may replace the policy
 	recoversStart(p *ParticipantState) bool                             // whether it does so
 	notePassed(p *ParticipantState)                                     // the run has continued without the participant
-	keepInterrupted(target levels.Target, member levels.Member) bool    // somebody has stopped the unit during its start
-	clearFailedStart(unit string)                                       // the unit was not tried after all
-	reportEnded(member levels.MemberView, isOfStart bool)               // a program has not come back
-	observeMissing(missing []levels.Member)                             // systemd cannot load these services
+	reportEnded(member levels.MemberView)                               // a program has not come back
 
 	// A service that does not stop is killed, so that the role can move.
 
@@ -45,19 +38,12 @@ type recoveryPart interface {
 	noteRun(run *RunState)
 	noteMasterReady()
 	noteOperation(ev OperationRequested)
-	noteOperationEnd(op *OperationState, result levels.OperationResult)
 	obsoleteMoveReasons(ev OperationRequested) []levels.Problem // refuses its own switchover if the fault has ended
-	lettingGo() *failure                                        // the fault for which the master steps down
-	recordPromoteFailure(role levels.Role, reason string, step levels.Fault)
-	backoff() *levels.PromoteBackoff // keeps the node without a role after such a failure
-	restartBackoff()
-	clearBackoff()
 
 	// A sync starts units outside a run, for a restart or for an operator. Its tasks get their results and deadlines like those of a run.
 
 	syncs() (all []*SyncState)
 	selectSync(matches func(*SyncState) bool) bool
-	isSyncing(unit string) bool
 	extendSync(task *Task, ev TaskProgressed)
 	syncFinished(ev TaskFinished)
 }

@@ -22,7 +22,7 @@ func (r *RunState) retainedRole() levels.Role {
 
 // retainSharedUnits records the members of a stopping target that the role wants as well.
 func (m *Machine) retainSharedUnits(target levels.Target, role levels.Role) {
-	for _, unit := range m.members[target] {
+	for _, unit := range m.targets.Members[target] {
 		if !slices.Contains(m.state.RetainedUnits, unit) && m.isRetained(target, role, unit) {
 			m.state.RetainedUnits = append(m.state.RetainedUnits, unit)
 		}
@@ -33,7 +33,7 @@ func (m *Machine) retainSharedUnits(target levels.Target, role levels.Role) {
 
 // isRetained reports whether a member of a stopping target stays active for the role.
 func (m *Machine) isRetained(target levels.Target, role levels.Role, unit string) bool {
-	return m.wantedBy(role, unit) && !slices.Contains(m.notKept(target), unit)
+	return m.targets.WantedBy(role, unit) && !slices.Contains(m.notKept(target), unit)
 }
 
 // notKept returns the units that stop with the target even if the next role wants them.
@@ -56,11 +56,6 @@ func (c *Config) RestartedOnDemote() []string {
 	slices.Sort(units)
 
 	return units
-}
-
-// wantedBy reports whether a target of the role wants the unit.
-func (m *Machine) wantedBy(role levels.Role, unit string) bool {
-	return slices.ContainsFunc(m.roleTargets(role), func(target levels.Target) bool { return m.wants(target, unit) })
 }
 
 // retainedStopStages stops the retained units at the start of a run to a role that does not want

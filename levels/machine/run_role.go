@@ -87,7 +87,7 @@ func (m *Machine) roleReleased(ev RoleReleased) {
 	}
 	m.state.Release = nil
 	if m.state.MustReleaseRole {
-		m.recovery().restartBackoff()
+		m.memory.RestartBackoff(m.node())
 	}
 	m.state.MustReleaseRole = false
 	if ev.Err != "" && op != nil && !op.continuesAfter(ev) {
@@ -104,7 +104,7 @@ func (m *Machine) roleReleased(ev RoleReleased) {
 		m.beginSuccessorWait(op, m.roleToAwait(op))
 	}
 	// The election may have assigned another role meanwhile: while the release was blocked, or after the lease ended in a demote.
-	backoff := m.recovery().backoff()
+	backoff := m.memory.Backoff(m.node())
 	mayBeVice := op != nil && op.Kind == levels.OperationSwitchover || op == nil && (backoff == nil || !backoff.Active)
 	isViceAlready := mayBeVice && m.state.DesiredRole == levels.RoleVice
 	if !release.isBlocked() && !isViceAlready || m.state.DesiredRole == levels.RoleMaster {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
 
 // stages returns the stages of one level. Only this file knows which targets belong to which level.
@@ -169,7 +170,7 @@ func (m *Machine) shutStages(run *RunState, index int) []Stage {
 func (r *RunState) stopIndex(target levels.Target) (index int, isStopped bool) {
 	started, isStopped := r.RoleLevelRange, r.Sequence == levels.Demote && target.Group == r.From.String()
 	if r.Sequence == levels.Shut {
-		started, isStopped = r.InitLevelRange, isOfAllRoles(target)
+		started, isStopped = r.InitLevelRange, layout.IsOfAllRoles(target)
 	}
 	switch at, inside := started.Index(target.Level); {
 	case target.Plain:
@@ -218,7 +219,7 @@ func (m *Machine) remainingTargets(group string, levelRange levels.LevelRange, m
 // targetsAbove returns the active targets of a group that are above the mirror level or outside the
 // range, in descending order. They exist if the range has changed since they were started.
 func (m *Machine) targetsAbove(group string, levelRange levels.LevelRange, mirror int) []levels.Target {
-	targets := slices.DeleteFunc(targetsOfGroup(m.activeTargets, group), func(target levels.Target) bool {
+	targets := slices.DeleteFunc(targetsOfGroup(m.targets.Active, group), func(target levels.Target) bool {
 		index, inside := levelRange.Index(target.Level)
 
 		return target.Plain || inside && index <= mirror
@@ -236,7 +237,7 @@ func targetsOfGroup[V any](all map[levels.Target]V, group string) []levels.Targe
 			targets = append(targets, target)
 		}
 	}
-	slices.SortFunc(targets, compareTargets)
+	slices.SortFunc(targets, layout.Compare)
 
 	return targets
 }
@@ -244,7 +245,7 @@ func targetsOfGroup[V any](all map[levels.Target]V, group string) []levels.Targe
 // targetsOfRole returns the active targets of a role: the plain one, then the others in descending
 // order.
 func (m *Machine) targetsOfRole(role levels.Role) []levels.Target {
-	targets := targetsOfGroup(m.activeTargets, role.String())
+	targets := targetsOfGroup(m.targets.Active, role.String())
 	if len(targets) > 0 && targets[0].Plain {
 		slices.Reverse(targets[1:])
 	} else {
@@ -257,7 +258,7 @@ func (m *Machine) targetsOfRole(role levels.Role) []levels.Target {
 // roleTargets returns the non-empty targets of a role. Units that they want stay active while the
 // targets of another role are stopped.
 func (m *Machine) roleTargets(role levels.Role) []levels.Target {
-	return targetsOfGroup(m.members, role.String())
+	return targetsOfGroup(m.targets.Members, role.String())
 }
 
 // unitStops returns the shut level after which each component's unit is stopped. A unit with
@@ -267,7 +268,7 @@ func (m *Machine) unitStops(levelRange levels.LevelRange) []UnitStop {
 	indexOf := map[string]int{}
 	unitOf := m.unitsOfComponents()
 	for name, unit := range unitOf {
-		if m.targetByUnit[unit] > 0 || !stoppable(unit) {
+		if m.targets.IsMember(unit) || !stoppable(unit) {
 			continue
 		}
 		index, shuts := lastShut[name]

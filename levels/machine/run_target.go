@@ -6,7 +6,7 @@ import "github.com/cssc-ha/cssc/levels"
 // it only shows the node's state in systemd.
 func (m *Machine) startTarget(target levels.Target) {
 	m.markActive(target)
-	units := m.members[target]
+	units := m.targets.Members[target]
 	switch {
 	case m.unitsLeftToSystemd():
 	case len(units) > 0:
@@ -19,11 +19,11 @@ func (m *Machine) startTarget(target levels.Target) {
 
 // startUnblocked starts the members of a target that no failure of a lower level blocks.
 func (m *Machine) startUnblocked(target levels.Target) {
-	units := m.members[target]
+	units := m.targets.Members[target]
 	if !target.Momentary() {
 		units = m.recovery().deferBlocked(target, units)
 	}
-	if len(units) == len(m.members[target]) {
+	if len(units) == len(m.targets.Members[target]) {
 		m.startMembers(target, units, nil)
 	} else if len(units) > 0 {
 		m.startMembers(target, units, units)
@@ -42,7 +42,7 @@ func (m *Machine) stopTarget(stage Stage) {
 	m.stopFormer(target)
 	switch {
 	case m.unitsLeftToSystemd() || !mayBeActive:
-	case len(m.members[target]) > 0:
+	case len(m.targets.Members[target]) > 0:
 		m.enterPhase(levels.PhaseStopping, "")
 		if run.Sequence == levels.Demote && stage.RetainedRole != run.To {
 			m.retainSharedUnits(target, stage.RetainedRole)
@@ -56,10 +56,10 @@ func (m *Machine) stopTarget(stage Stage) {
 }
 
 func (m *Machine) forgetTarget(target levels.Target) {
-	delete(m.activeTargets, target)
+	delete(m.targets.Active, target)
 	delete(m.startedTargets, target)
 	delete(m.lostTargets, target)
-	m.forgetEnded(func(ended levels.MemberView) bool { return ended.Target == target })
+	m.units.ForgetTarget(target)
 }
 
 // startPlain starts an empty plain target, without a wait for the result.
@@ -79,5 +79,5 @@ func (m *Machine) unitsLeftToSystemd() bool {
 // mayBeActive reports whether a target must be stopped. Those of init may have been started by an
 // agent whose state was lost.
 func (m *Machine) mayBeActive(target levels.Target) bool {
-	return m.activeTargets[target] || target.Group == levels.Init.String() || target == levels.ReadyTarget()
+	return m.targets.Active[target] || target.Group == levels.Init.String() || target == levels.ReadyTarget()
 }

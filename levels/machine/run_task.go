@@ -2,14 +2,13 @@ package machine
 
 import (
 	"cmp"
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
 
 // startMembers starts the given units of a target and adds them as participants. If named is nil,
@@ -18,13 +17,13 @@ func (m *Machine) startMembers(target levels.Target, units, named []string) {
 	id := m.openTask(Task{Target: target, Units: named, Since: m.now})
 	m.markActive(target)
 	m.assignUnits(units, id, target, false)
-	m.emit(StartUnits{Task: id, Target: target, Units: named, Since: m.now, Spared: m.recovery().sparedBelow(target)})
+	m.emit(StartUnits{Task: id, Target: target, Units: named, Since: m.now, Spared: m.supervision().SparedBelow(target)})
 }
 
 // markActive records that a target counts as active, even if it is empty.
 func (m *Machine) markActive(target levels.Target) {
 	if !target.Momentary() {
-		m.activeTargets[target] = true
+		m.targets.Active[target] = true
 	}
 	delete(m.lostTargets, target)
 }
@@ -34,7 +33,7 @@ func (m *Machine) markActive(target levels.Target) {
 func (m *Machine) stopMembers(target levels.Target, task Task) {
 	units := task.Units
 	if len(units) == 0 {
-		units = m.members[target]
+		units = m.targets.Members[target]
 	}
 	task.Stop, task.Since = true, m.now
 	id := m.openTask(task)
@@ -141,32 +140,21 @@ func (m *Machine) finishMember(id levels.TaskID, member levels.Member) (i int, f
 	case member.Outcome.Succeeded():
 		m.finishParticipant(i, member.Outcome, member.Reason)
 	case m.state.Run.Phase == levels.PhaseCancelling:
-		m.finishParticipant(i, levels.OutcomePassed, reasonOf(member))
-	case m.recovery().keepInterrupted(participant.Target, member):
-		m.finishParticipant(i, levels.OutcomePassed, reasonOf(member))
+		m.finishParticipant(i, levels.OutcomePassed, member.FailureReason())
+	case m.supervision().KeepInterrupted(participant.Target, member):
+		m.finishParticipant(i, levels.OutcomePassed, member.FailureReason())
 
 		return i, false
 	default:
 		m.setBusy(i, false)
-		if m.reportFailure(i, reasonOf(member)); member.StoppedNeed != "" { // it was not tried
-			m.recovery().clearFailedStart(member.Unit)
+		if m.reportFailure(i, member.FailureReason()); member.StoppedNeed != "" { // it was not tried
+			m.units.ClearFailedStart(member.Unit)
 		}
 		failedNow = true
 	}
 	m.recordOutcome(i)
 
 	return i, failedNow
-}
-
-func reasonOf(member levels.Member) string {
-	switch {
-	case member.Reason != "":
-		return member.Reason
-	case member.Outcome == levels.OutcomeFailed:
-		return "no reason given"
-	default:
-		return fmt.Sprintf("unexpected result: %v", member.Outcome)
-	}
 }
 
 // recordOutcome copies the result of a member into the view.
@@ -176,16 +164,10 @@ func (m *Machine) recordOutcome(i int) {
 }
 
 func (m *Machine) setMemberOutcome(target levels.Target, member levels.Member) {
-	if m.wants(target, member.Unit) {
-		m.outcomes[memberKey{target, member.Unit}] = levels.MemberView{
-			Unit: member.Unit, Target: target, Outcome: member.Outcome, Reason: member.Reason,
-		}
-	} else {
+	if !m.targets.Wants(target, member.Unit) {
 		m.rememberFormer(target, member.Unit)
 	}
-	if member.Outcome.Succeeded() {
-		m.forgetEnded(func(ended levels.MemberView) bool { return ended.Target == target && ended.Unit == member.Unit })
-	}
+	m.supervision().SetOutcome(target, member)
 }
 
 // skipUnknownTask keeps the numbers of the tasks in step during a replay. An agent of another release may have restarted a unit that
@@ -247,7 +229,7 @@ func (m *Machine) finishTask(ev TaskFinished) {
 // recordStarted records that a lasting target has started. systemd does not activate a target if one
 // of its members failed.
 func (m *Machine) recordStarted(task Task, ev TaskFinished) {
-	if task.Stop || ev.Err != "" || !m.activeTargets[task.Target] {
+	if task.Stop || ev.Err != "" || !m.targets.Active[task.Target] {
 		return
 	}
 	if !slices.ContainsFunc(ev.Members, func(member levels.Member) bool { return !member.Outcome.Succeeded() }) {
@@ -275,38 +257,13 @@ func (m *Machine) findTask(id levels.TaskID) *Task {
 	return lists.FindPointer(m.state.Run.Tasks, func(task *Task) bool { return task.ID == id })
 }
 
-// wants reports whether the unit is a member of the target.
-func (m *Machine) wants(target levels.Target, unit string) bool {
-	_, found := slices.BinarySearch(m.members[target], unit)
-
-	return found
-}
-
 // observeMembers replaces the members of all targets.
 func (m *Machine) observeMembers(ev MembersObserved) {
-	previous := m.members
-	m.members = map[levels.Target][]string{}
-	for target, units := range ev.Members {
-		if units = lists.Union(units); len(units) > 0 {
-			m.members[target] = units
-		}
-	}
-	m.updateFormer(previous, ev.Released)
-	m.recovery().observeMissing(ev.Missing)
-	maps.DeleteFunc(m.outcomes, func(key memberKey, _ levels.MemberView) bool { return !m.wants(key.target, key.unit) })
-	m.forgetEnded(func(ended levels.MemberView) bool { return !m.wants(ended.Target, ended.Unit) })
-	before := m.targetByUnit
-	m.countUnits()
+	before := m.targets
+	m.targets = layout.New(ev.Members, before.Active)
+	m.updateFormer(before.Members, ev.Released)
+	m.supervision().ObserveMembers(ev.Missing)
 	m.noteRemovedPrimaries(before)
-}
-
-func (m *Machine) countUnits() {
-	m.targetByUnit = map[string]int{}
-	for _, units := range m.members {
-		for _, unit := range units {
-			m.targetByUnit[unit]++
-		}
-	}
 }
 
 func (m *Machine) targetLost(target levels.Target) {

@@ -5,20 +5,12 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
 
 // No timer suits every start and stop: a database may load or save for an hour, and use no CPU time while it waits for its disk. So a
 // member has no deadline unless the configuration sets one, and systemd ends its job at the unit's own limit. The member gets a deadline
 // only when systemd shows that this will not happen, or when the run cannot wait.
-
-// sequenceLimit returns the time limit that the sequence sets for its units, or 0.
-func (m *Machine) sequenceLimit(sequence levels.Sequence) time.Duration {
-	if slices.Contains(m.state.Config.Recovery.Untimed, sequence) {
-		return 0
-	}
-
-	return m.state.Config.Sequences[sequence].Timeout
-}
 
 // getsOwnTime reports whether a member begins without the default time limit. A stop after a lost lease does, because no other node can
 // start the unit before the end of the lease. In a pair, that end may never come.
@@ -29,7 +21,7 @@ func (m *Machine) getsOwnTime(p *ParticipantState) bool {
 // hasHadItsTime reports whether an overdue unit is given up. A resource repeats a failed stop without end, and one of the next attempts may
 // succeed.
 func (m *Machine) hasHadItsTime(unit string, since levels.Instant) bool {
-	return !isGenerated(unit) || m.now >= since.Add(defaultTimeout)
+	return !layout.IsGenerated(unit) || m.now >= since.Add(defaultTimeout)
 }
 
 // followUntimed gives a deadline to the members of the task that would otherwise be awaited forever, and takes it back if that changes.
@@ -74,7 +66,8 @@ func (m *Machine) passEndless(ev TaskProgressed) {
 			continue
 		}
 		p := &m.state.Run.Participants[i]
-		if p.Outcome == levels.OutcomeRunning && p.Deadline == 0 && m.isMadeOptional(p) && m.now >= p.Started.Add(defaultTimeout) {
+		isOptional := m.state.Config.isMadeOptional(p.Name, p.Position, p.Registration.OnFailure)
+		if p.Outcome == levels.OutcomeRunning && p.Deadline == 0 && isOptional && m.now >= p.Started.Add(defaultTimeout) {
 			m.handleMemberFinished(ev.Task, levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: "it still runs after " + defaultTimeout.String()})
 			m.reassign(i, 0)
 		}

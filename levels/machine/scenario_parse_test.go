@@ -9,7 +9,10 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/decide/clientnet"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // option applies an option of the case line, for example top=3, shut.top=1 or eligible=false.
@@ -26,16 +29,16 @@ func (s *scenarioRunner) option(key string, values []string, options *Options) {
 	case "qualified":
 		options.Qualified = value == "true"
 	case "on_member_failure":
-		s.config.OnMemberFailure = map[levels.Role]FailureAction{}
+		s.config.OnMemberFailure = map[levels.Role]recovery.FailureAction{}
 		for word := range strings.SplitSeq(value, ",") {
 			role, action, _ := strings.Cut(word, ":")
 			of, _ := levels.ParseRole(role)
-			s.config.OnMemberFailure[of] = FailureAction(slices.Index([]string{"report", "restart", "switchover"}, action))
+			s.config.OnMemberFailure[of] = recovery.FailureAction(slices.Index([]string{"report", "restart", "switchover"}, action))
 		}
 	case "fall_one": // the value is a check that fails at its first attempt
-		s.config.Recovery.Checks = map[string]CheckTiming{value: {FallLag: 2 * time.Second}}
+		s.config.Recovery.Checks = map[string]recovery.CheckTiming{value: {FallLag: 2 * time.Second}}
 	case "slow_rise": // the value is a check that needs several attempts to pass
-		s.config.Recovery.Checks = map[string]CheckTiming{value: {RiseLag: 2 * time.Second}}
+		s.config.Recovery.Checks = map[string]recovery.CheckTiming{value: {RiseLag: 2 * time.Second}}
 	case "defaults": // no on_failure is set, and the value is a listed service of master-last or init-0
 		s.config.Recovery.Sequences = []levels.Sequence{levels.Init, levels.Promote, levels.Demote}
 		s.config.Recovery.Listed = map[levels.Target][]string{levels.RoleTarget(levels.RoleMaster, levels.Last): {value}, {Group: "init", Level: 0}: {value}}
@@ -312,7 +315,7 @@ func (s *scenarioRunner) component(name string, named map[string]string) {
 			s.requireNoError(err)
 			at, err := levels.ParseLevel(level)
 			s.requireNoError(err)
-			component.Required = append(component.Required, levels.Position{parsed, at})
+			component.Required = append(component.Required, levels.Position{Sequence: parsed, Level: at})
 		}
 	}
 	if text := named["on_failure"]; text != "" {
@@ -379,13 +382,15 @@ func (s *scenarioRunner) member(unit, text string) levels.Member {
 
 // handicapOfPeer ranks a fault as the peer would.
 func (s *scenarioRunner) handicapOfPeer(fault levels.Fault) levels.Handicap {
-	isOfReach := func(check levels.CheckView) bool { return check.Name == fault.Name && isOfReach(&check) }
+	isOfReach := func(check levels.CheckView) bool {
+		return check.Name == fault.Name && check.Reading().Sensor != clientnet.None
+	}
 	switch isCheck := fault.Kind == levels.FaultCheck; {
-	case fault.Kind == levels.FaultComponent, isStorage(fault.Name):
+	case fault.Kind == levels.FaultComponent, layout.IsStorage(fault.Name):
 		return levels.HandicapAllServices
 	case fault.Kind == levels.FaultStart, isCheck && (fault.Name == "a" || fault.Name == "gateway"):
 		return levels.HandicapMinor
-	case isCheck && strings.HasPrefix(fault.Name, checkOfLink+":"):
+	case isCheck && strings.HasPrefix(fault.Name, "link:"):
 		return levels.HandicapCarrier
 	case isCheck && slices.ContainsFunc(s.machine.state.Checks, isOfReach):
 		return levels.HandicapReach
@@ -400,7 +405,7 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 	for _, name := range slices.Sorted(maps.Keys(named)) {
 		words := strings.Split(named[name], ",")
 		has := func(word string) bool { return slices.Contains(words, word) }
-		peer := Peer{
+		peer := recovery.Peer{
 			Node: levels.NodeID(name), CanTakeOver: !has("locked") && !has("initializing") && !has("unheard") && !has("vouched"),
 			IsPreferred:    has("preferred"),
 			IsInitializing: has("initializing"), MayClaim: has("unheard") || has("vouched"), IsTwin: has("unheard"),
@@ -418,7 +423,7 @@ func (s *scenarioRunner) peers(named map[string]string) (observed PeersObserved)
 		for _, word := range words {
 			if failed, isPast := strings.CutPrefix(word, "had:"); isPast {
 				kind, subject, _ := strings.Cut(failed, ":")
-				peer.Standing.Failed |= faultBits(levels.Fault{Kind: levels.FaultKind(kind), Name: subject})
+				peer.Standing.Failed |= recovery.FaultBits(levels.Fault{Kind: levels.FaultKind(kind), Name: subject})
 			} else if kind, subject, isFault := strings.Cut(word, ":"); isFault {
 				fault := levels.Fault{Kind: levels.FaultKind(kind), Name: subject}
 				peer.Faults = append(peer.Faults, fault)
@@ -446,7 +451,7 @@ func nodesOf(plain []string, named map[string]string) NodesObserved {
 	for _, name := range slices.Sorted(maps.Keys(named)) {
 		words := strings.Split(named[name], ",")
 		node := NodeObservation{
-			PeerChange:    levels.PeerChange{levels.NodeID(name), name + ".example", levels.PeerEvent(words[0])},
+			PeerChange:    levels.PeerChange{Node: levels.NodeID(name), Address: name + ".example", Event: levels.PeerEvent(words[0])},
 			IsUnconfirmed: slices.Contains(words, "unconfirmed"), IsUnseen: slices.Contains(words, "unseen"),
 		}
 		for _, word := range words {

@@ -7,7 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/clientnet"
 	"github.com/cssc-ha/cssc/internal/decide/reach"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/levels/machine"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // OnlyCopy is what a master knows when it asks whether only a node with outdated data could still serve.
@@ -17,7 +17,7 @@ type OnlyCopy struct {
 	Faults []levels.Fault
 	Checks []levels.CheckView
 	Nodes  []levels.NodeView
-	Peers  []machine.Peer
+	Peers  []recovery.Peer
 	// WitnessHasCandidate is as in [Claimant].
 	WitnessHasCandidate bool
 }
@@ -67,7 +67,7 @@ func (c *OnlyCopy) isBroken() bool {
 }
 
 func (c *OnlyCopy) hasFailedAsMaster(node levels.NodeID) bool {
-	return slices.ContainsFunc(c.Peers, func(other machine.Peer) bool {
+	return slices.ContainsFunc(c.Peers, func(other recovery.Peer) bool {
 		return other.Node == node && (other.Standing.Lacked != 0 || other.Standing.Handicap.AffectsClients())
 	})
 }

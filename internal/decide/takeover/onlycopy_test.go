@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/levels/machine"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 func TestLossOfDataIsTheLastWayOut(t *testing.T) {
@@ -13,7 +13,7 @@ func TestLossOfDataIsTheLastWayOut(t *testing.T) {
 	after := func(change func(*OnlyCopy)) WayOut {
 		c := OnlyCopy{
 			Master: "n1", IsUp: true, Checks: []levels.CheckView{{Kind: "port", State: levels.CheckFailing}},
-			Peers: []machine.Peer{{Node: "n3", Standing: levels.Standing{Lacked: 1}}},
+			Peers: []recovery.Peer{{Node: "n3", Standing: levels.Standing{Lacked: 1}}},
 			Nodes: []levels.NodeView{
 				{Node: "n2", Alive: true, Eligible: true, Qualified: true, OutOfSync: []string{"db"}},
 				{Node: "n3", Eligible: true, Qualified: true, State: levels.StateUp},

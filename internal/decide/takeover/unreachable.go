@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/levels/machine"
+	"github.com/cssc-ha/cssc/levels/recovery"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -12,9 +12,9 @@ import (
 
 // PassOverUnreachable rules out the successors that the master cannot reach, provided that it reaches a healthy one. A handover to an
 // unreachable node would fail only after a timeout, during which clients wait.
-func PassOverUnreachable(peers []machine.Peer, isUnreachable func(election.NodeID) bool) {
-	canBeAsked := func(peer machine.Peer) bool { return peer.CanTakeOver && !isUnreachable(election.NodeID(peer.Node)) }
-	if !slices.ContainsFunc(peers, func(peer machine.Peer) bool { return canBeAsked(peer) && len(peer.Faults) == 0 }) {
+func PassOverUnreachable(peers []recovery.Peer, isUnreachable func(election.NodeID) bool) {
+	canBeAsked := func(peer recovery.Peer) bool { return peer.CanTakeOver && !isUnreachable(election.NodeID(peer.Node)) }
+	if !slices.ContainsFunc(peers, func(peer recovery.Peer) bool { return canBeAsked(peer) && len(peer.Faults) == 0 }) {
 		return
 	}
 	for i := range peers {
@@ -60,7 +60,7 @@ func (c Claimant) mayClaim() bool {
 }
 
 // MarkClaimants marks the peers for which the master may step down. It marks none while a handover is possible, which is faster and surer.
-func MarkClaimants(peers []machine.Peer, describe func(levels.NodeID) Claimant) {
+func MarkClaimants(peers []recovery.Peer, describe func(levels.NodeID) Claimant) {
 	for i := range peers {
 		claimant := describe(peers[i].Node)
 		peers[i].MayClaim = claimant.mayClaim()
@@ -68,7 +68,7 @@ func MarkClaimants(peers []machine.Peer, describe func(levels.NodeID) Claimant) 
 			peers[i].CanTakeOver, peers[i].IsTwin = false, claimant.IsTwin
 		}
 	}
-	if slices.ContainsFunc(peers, func(peer machine.Peer) bool { return peer.CanTakeOver }) {
+	if slices.ContainsFunc(peers, func(peer recovery.Peer) bool { return peer.CanTakeOver }) {
 		for i := range peers {
 			peers[i].MayClaim = false
 		}

@@ -5,23 +5,23 @@ import (
 	"testing"
 
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/levels/machine"
+	"github.com/cssc-ha/cssc/levels/recovery"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 func TestDeafSuccessorIsPassedOverOnlyForASoundOne(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		third        machine.Peer
+		third        recovery.Peer
 		isThirdDeaf  bool
 		keepsTheVice bool
 	}{
-		"sound":  {machine.Peer{Node: "n3", CanTakeOver: true}, false, false},
-		"deaf":   {machine.Peer{Node: "n3", CanTakeOver: true}, true, true},
-		"locked": {machine.Peer{Node: "n3"}, false, true},
-		"unfit":  {machine.Peer{Node: "n3", CanTakeOver: true, Faults: []levels.Fault{{Kind: levels.FaultUnit}}}, false, true},
+		"sound":  {recovery.Peer{Node: "n3", CanTakeOver: true}, false, false},
+		"deaf":   {recovery.Peer{Node: "n3", CanTakeOver: true}, true, true},
+		"locked": {recovery.Peer{Node: "n3"}, false, true},
+		"unfit":  {recovery.Peer{Node: "n3", CanTakeOver: true, Faults: []levels.Fault{{Kind: levels.FaultUnit}}}, false, true},
 	} {
-		peers := []machine.Peer{{Node: "n2", CanTakeOver: true}, test.third}
+		peers := []recovery.Peer{{Node: "n2", CanTakeOver: true}, test.third}
 		PassOverUnreachable(peers, func(node election.NodeID) bool { return node == "n2" || test.isThirdDeaf })
 		if peers[0].CanTakeOver != test.keepsTheVice || peers[1].CanTakeOver != test.third.CanTakeOver {
 			t.Errorf("%s: got %+v", name, peers)

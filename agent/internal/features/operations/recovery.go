@@ -22,6 +22,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/decide/takeover"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // recoveryPart connects the recovery of the machine with the other nodes, and describes its delays.
@@ -29,7 +30,7 @@ type recoveryPart struct {
 	*Feature
 
 	// peers is what the machine received last, if hasSent is set. source is what they were computed from.
-	peers      []machine.Peer
+	peers      []recovery.Peer
 	source     peerSource
 	hasSent    bool
 	dampingEnd timers.TimeOfDay
@@ -60,7 +61,7 @@ func (r *recoveryPart) follow(levels.Instant) {
 	if r.Startup.MustResume() || r.hasSent && source == r.source && !source.isUrgent {
 		return
 	}
-	var peers []machine.Peer
+	var peers []recovery.Peer
 	if view.Role == levels.RoleMaster || source.isUrgent {
 		peers = recoveryPeers(r.Roster.Cluster())
 	}
@@ -80,7 +81,7 @@ func (r *recoveryPart) plansMove() bool {
 }
 
 // recoveryPeers describes the other eligible nodes. It omits the texts of their faults, which would fill the boot log.
-func recoveryPeers(cluster *roster.Cluster) (peers []machine.Peer) {
+func recoveryPeers(cluster *roster.Cluster) (peers []recovery.Peer) {
 	nodes := cluster.Nodes
 	self := slices.IndexFunc(nodes, func(node roster.Node) bool { return node.Self })
 	for i := range nodes {
@@ -90,7 +91,7 @@ func recoveryPeers(cluster *roster.Cluster) (peers []machine.Peer) {
 		}
 		obstacles := cluster.Takeover.Obstacles(node.NodeView, takeover.Evidence{}).For(takeover.Forced)
 		besideFile := slices.DeleteFunc(slices.Clone(obstacles), func(o takeover.Obstacle) bool { return o.Kind == levels.ProblemConfigDiffers })
-		other := machine.Peer{
+		other := recovery.Peer{
 			Node: node.Node, CanTakeOver: len(obstacles) == 0 && node.Answers(), IsPreferred: i < self, Standing: node.Gossip.Standing,
 			IsLastResort:   obstacles.IsOnly(levels.ProblemConfigDiffers),
 			IsInitializing: besideFile.IsOnly(levels.ProblemWrongState) && node.State == levels.StateInitializing,

@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // unsavedDelay is how long the disk of a master must fail before it hands over, and the time between two attempts. The other nodes may use
@@ -90,12 +91,12 @@ func (u *unsavedPart) describe(report *host.Report) {
 
 // successor returns a node that would serve as well as this one, the vice first, or "".
 func (u *unsavedPart) successor() levels.NodeID {
-	fit := slices.DeleteFunc(recoveryPeers(u.Roster.Cluster()), func(other machine.Peer) bool {
+	fit := slices.DeleteFunc(recoveryPeers(u.Roster.Cluster()), func(other recovery.Peer) bool {
 		return !other.CanTakeOver || other.Standing.IsWorseThan(u.View.Recovery.Standing)
 	})
 	if len(fit) == 0 {
 		return ""
 	}
 
-	return fit[max(0, slices.IndexFunc(fit, func(other machine.Peer) bool { return other.Node == u.View.Vice }))].Node
+	return fit[max(0, slices.IndexFunc(fit, func(other recovery.Peer) bool { return other.Node == u.View.Vice }))].Node
 }

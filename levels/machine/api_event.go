@@ -302,3 +302,17 @@ func (Resumed) event() {}
 type PauseObserved struct{ IsPaused bool }
 
 func (PauseObserved) event() {}
+
+// ClientUnitsObserved reports the state of Units, which are the Machine.ClientUnits at the time of the reading. Unlike MembersEnded it
+// also counts during a run. The owner sends none while it or the guard may be ending the units of a mastership.
+type ClientUnitsObserved struct {
+	Units []string
+	// Ended are those that are not active, as in MembersEnded.
+	Ended []levels.Member `json:",omitempty"`
+	// EndedByGuard are the primaries that still ran when the guard last ended a mastership.
+	EndedByGuard []string `json:",omitempty"`
+	// WasGuardFirst means that the agent was stalled then, and so has ended none of the others itself.
+	WasGuardFirst bool `json:",omitempty"`
+}
+
+func (ClientUnitsObserved) event() {}

@@ -111,3 +111,12 @@ func (c *Config) RestartStopLimit(unit string) time.Duration {
 
 	return cmp.Or(c.Components[unit].Timeout, limit)
 }
+
+// registrationRange returns the levels at which a component can register. Notifications have those of the master's role.
+func (c *Config) registrationRange(sequence levels.Sequence) levels.LevelRange {
+	if sequence.IsNotification() {
+		return levels.LevelRange{Top: max(c.Sequences[levels.Init].LevelRange.Top, c.Sequences[levels.Promote].LevelRange.Top)}
+	}
+
+	return c.Sequences[sequence].LevelRange
+}

@@ -8,16 +8,107 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
 
-// A registration ends with its connection, but the program behind it has a role, and may come back. So the machine also tracks
+// callbacks is all that the node knows of the programs on the bus. A registration ends with its connection, but the program behind it has
+// a role, and may come back:
 //
-//   - the callbacks of programs that restart or reconnect (callback_absent.go),
-//   - the calls that a program has missed, or will catch up (callback_catchup.go),
-//   - the programs that may be primary (callback_primary.go) or were ended for that (callback_return.go), and
-//   - whether a unit runs at the levels of its callbacks (callback_reach.go).
+//	              ┌────────────── it registers again ──────────────┐
+//	              ▼                                                │
+//	unknown ─▶ registered ──its connection ends──▶ remembered (Absent) ──it was stopped, or need not return──▶ unknown
+//	              │ the node has passed its level
+//	              ▼
+//	           catching up (CatchUps), or only reported (Missed) ──its call succeeds, or the role changes──▶ registered
+//
+// Beside that, a program with a demote callback is a primary (Undemoted) from the election of its node until that callback has succeeded.
+// One that the node has ended for it returns as a standby (Returning).
+//
+// The files that begin with "callback" have its methods, which see neither the machine nor a run.
+type callbacks struct {
+	registry
+	callbackState
 
-// callbackState holds that knowledge. Each list has at most one entry for a component and a position.
+	// The following index Registrations.
+	byKey      map[registrationKey]levels.RegistrationID
+	byPosition map[levels.Position][]levels.RegistrationID
+	perClient  map[levels.ClientID]int
+}
+
+// registry holds what ends with a connection.
+type registry struct {
+	// Registrations are sorted by their IDs.
+	Registrations    []levels.Registration `json:"registrations"`
+	NextRegistration levels.RegistrationID `json:"next_registration"`
+	// Unwell are the unhealthy components, in the order of their reports.
+	Unwell []UnwellComponent `json:"unwell,omitempty"`
+}
+
+func (r *registry) clone() registry {
+	return registry{Registrations: slices.Clone(r.Registrations), NextRegistration: r.NextRegistration, Unwell: slices.Clone(r.Unwell)}
+}
+
+// registrationKey is unique among the registrations.
+type registrationKey struct {
+	component string
+	position  levels.Position
+}
+
+func newCallbacks(registered registry, state callbackState) *callbacks {
+	s := &callbacks{
+		registry: registered, callbackState: state,
+		byKey: map[registrationKey]levels.RegistrationID{}, byPosition: map[levels.Position][]levels.RegistrationID{}, perClient: map[levels.ClientID]int{},
+	}
+	for _, registration := range s.Registrations {
+		s.indexRegistration(registration)
+	}
+
+	return s
+}
+
+// tracker applies what happens at one moment to the callbacks. It only reads the other fields, except that it adds to actions.
+type tracker struct {
+	*callbacks
+
+	now       levels.Instant
+	nodeState levels.NodeState
+	role      levels.Role
+	// isReady means that init is complete, hasLostLease that the last mastership has ended by the end of its lease.
+	isReady, hasLostLease bool
+	config                *Config
+	targets               *layout.Targets
+	// retained are the units that a switchover has left active.
+	retained []string
+	run      runPoint
+	actions  *[]Action
+}
+
+// runPoint says where the run in progress is. It is zero without one.
+type runPoint struct {
+	levels.Position
+
+	// to is the role to which it leads.
+	to           levels.Role
+	isCancelling bool
+	// lateStops are its stops after the mirror level, and index is that of its level.
+	lateStops []plannedStop
+	index     int
+}
+
+func (p runPoint) exists() bool { return p.Sequence != levels.SequenceUnknown }
+
+func (p runPoint) startsServices() bool {
+	return p.Sequence == levels.Init || p.Sequence == levels.Promote
+}
+
+// hasStopped reports whether the run has stopped this member before the others of its target.
+func (p runPoint) hasStopped(target levels.Target, unit string) bool {
+	return slices.ContainsFunc(p.lateStops, func(stop plannedStop) bool { return stop.Target == target && stop.Unit == unit && stop.Index < p.index })
+}
+
+func (t *tracker) emit(action Action) { *t.actions = append(*t.actions, action) }
+
+// callbackState holds what outlasts a registration. Each list has at most one entry for a component and a position.
 type callbackState struct {
 	Absent   []absentCallback        `json:"absent,omitempty"`
 	Missed   []levels.MissedCallback `json:"missed,omitempty"`
@@ -73,79 +164,78 @@ func isOwnService(unit string) bool {
 	return stoppable(unit) && !runsOthers && !names.IsInstance(unit, names.HooksUnit)
 }
 
-func (m *Machine) isOfMember(r *levels.Registration) bool {
-	return isTracked(r) && len(m.targets.LastingOf(r.Unit)) > 0
+func (t *tracker) isOfMember(r *levels.Registration) bool {
+	return isTracked(r) && len(t.targets.LastingOf(r.Unit)) > 0
 }
 
 // activeTarget returns the lowest target for which the unit runs now.
-func (m *Machine) activeTarget(unit string) (levels.Target, bool) {
-	return lists.Find(m.targets.LastingOf(unit), func(target levels.Target) bool { return m.isWanted(target, unit) })
+func (t *tracker) activeTarget(unit string) (levels.Target, bool) {
+	return lists.Find(t.targets.LastingOf(unit), func(target levels.Target) bool { return t.targets.Active[target] && !t.run.hasStopped(target, unit) })
 }
 
 // isSwitchedOff reports whether a service of the cluster is not meant to run in the present state of the node.
-func (m *Machine) isSwitchedOff(unit string) bool {
-	if _, isActive := m.activeTarget(unit); isActive || len(m.targets.LastingOf(unit)) == 0 {
+func (t *tracker) isSwitchedOff(unit string) bool {
+	if _, isActive := t.activeTarget(unit); isActive || len(t.targets.LastingOf(unit)) == 0 {
 		return false
 	}
-	isBetweenRoles := m.state.Role.Leads() && m.targets.WantedBy(levels.RoleMaster, unit) && m.targets.WantedBy(levels.RoleVice, unit)
+	isBetweenRoles := t.role.Leads() && t.targets.WantedBy(levels.RoleMaster, unit) && t.targets.WantedBy(levels.RoleVice, unit)
 
-	return !isBetweenRoles && !slices.Contains(m.state.RetainedUnits, unit)
+	return !isBetweenRoles && !slices.Contains(t.retained, unit)
 }
 
 // trackRegistration compares a new registration with what is remembered of it. A process that has only lost the bus still has its role.
-func (m *Machine) trackRegistration(r *levels.Registration) {
+func (t *tracker) trackRegistration(r *levels.Registration, hasSucceeded bool) {
 	if !isTracked(r) {
 		return
 	}
-	before := m.absent(keyOf(r))
+	before := t.absent(keyOf(r))
 	wasAbsent, isSameProcess := before != nil, before != nil && before.hasReconnectedAs(r)
 	if isSameProcess && r.Unit == "" { // systemd may not be back on the bus yet
 		r.Unit = before.Unit
 	}
 	if wasAbsent && !isSameProcess {
-		m.forgetMissed(keyOf(r))
-		if m.state.Role != levels.RoleMaster && before.PID != r.PID {
-			m.noteDemoted(keyOf(r))
+		t.forgetMissed(keyOf(r))
+		if t.role != levels.RoleMaster && before.PID != r.PID {
+			t.noteDemoted(keyOf(r))
 		}
 	}
-	m.noteRestarting(func(unit string) bool { return unit == r.Unit }, nil)
-	m.noteReturn(r)
-	m.notePrimary(r, wasAbsent)
+	t.noteRestarting(func(unit string) bool { return unit == r.Unit }, nil)
+	t.noteReturn(r)
+	t.notePrimary(r, wasAbsent)
 	if !isSameProcess {
-		m.noteLateStart(r, wasAbsent)
+		t.noteLateStart(r, wasAbsent, t.hasPassed(r, hasSucceeded))
 	}
 }
 
 // forgetCallback drops all that is known of a callback.
-func (m *Machine) forgetCallback(key registrationKey) {
-	m.forgetAbsent(key)
-	m.forgetMissed(key)
-	m.noteDemoted(key)
+func (s *callbacks) forgetCallback(key registrationKey) {
+	s.forgetAbsent(key)
+	s.forgetMissed(key)
+	s.noteDemoted(key)
 }
 
 // uselessUnits returns the units of which a component is unhealthy, or has failed to catch up.
-func (m *Machine) uselessUnits() map[string]bool {
+func (s *callbacks) uselessUnits() map[string]bool {
 	units := map[string]bool{}
-	for _, unwell := range m.state.Unwell {
+	for _, unwell := range s.Unwell {
 		units[unwell.Registration.Unit] = true
 	}
-	for _, c := range m.state.Callbacks.CatchUps {
+	for _, c := range s.CatchUps {
 		units[c.Unit] = units[c.Unit] || c.Failure != ""
 	}
 
 	return units
 }
 
-// callbackWake returns the earliest deadline of the tracking, or 0.
-func (m *Machine) callbackWake() (at levels.Instant) {
-	state := &m.state.Callbacks
-	for i := range state.Absent {
-		at = at.Earlier(state.Absent[i].Until)
+// wake returns the earliest deadline of the tracking, or 0.
+func (s *callbacks) wake() (at levels.Instant) {
+	for i := range s.Absent {
+		at = at.Earlier(s.Absent[i].Until)
 	}
-	for i := range state.CatchUps {
-		at = at.Earlier(state.CatchUps[i].RetryAt)
+	for i := range s.CatchUps {
+		at = at.Earlier(s.CatchUps[i].RetryAt)
 	}
-	for _, until := range state.Registering {
+	for _, until := range s.Registering {
 		at = at.Earlier(until)
 	}
 
@@ -153,39 +243,38 @@ func (m *Machine) callbackWake() (at levels.Instant) {
 }
 
 // unreadyComponents returns the components that do not have the node's role, one entry for each. It has failed or is waiting.
-func (m *Machine) unreadyComponents() (members []levels.MemberView) {
-	state := &m.state.Callbacks
-	if len(state.CatchUps)+len(state.Absent) == 0 {
+func (t *tracker) unreadyComponents(hasEnded func(unit string) bool) (members []levels.MemberView) {
+	if len(t.CatchUps)+len(t.Absent) == 0 {
 		return nil
 	}
 	isListed := map[string]bool{}
 	add := func(r *levels.Registration, outcome levels.Outcome, reason string) {
-		if isListed[r.Component] || m.units.HasEnded(r.Unit) || m.unwellIndex(r.Client, r.Component) >= 0 {
+		if isListed[r.Component] || hasEnded(r.Unit) || t.unwellIndex(r.Client, r.Component) >= 0 {
 			return
 		}
 		member := levels.MemberView{Component: r.Component, Unit: r.Unit, Outcome: outcome, Reason: reason, Ended: true, IsUnready: true}
-		member.Target, member.Optional = levels.Target{Group: levels.Init.String(), Level: r.Position.Level}, m.state.Config.isOptionalCallback(r)
-		if outcome == levels.OutcomeFailed && m.state.Role.Leads() {
-			member.Target.Group = m.state.Role.String()
+		member.Target, member.Optional = levels.Target{Group: levels.Init.String(), Level: r.Position.Level}, t.config.isOptionalCallback(r)
+		if outcome == levels.OutcomeFailed && t.role.Leads() {
+			member.Target.Group = t.role.String()
 		}
 		isListed[r.Component], members = true, append(members, member)
 	}
-	for i := range state.CatchUps {
-		if c := &state.CatchUps[i]; c.Failure != "" {
+	for i := range t.CatchUps {
+		if c := &t.CatchUps[i]; c.Failure != "" {
 			add(&c.Registration, levels.OutcomeFailed, c.Failure)
 		}
 	}
-	for i := range state.Absent {
-		switch a := &state.Absent[i]; {
+	for i := range t.Absent {
+		switch a := &t.Absent[i]; {
 		case !a.CatchUp && !servesRole(&a.Registration):
-		case a.IsOverdue && m.mustReturn(a):
+		case a.IsOverdue && t.mustReturn(a):
 			add(&a.Registration, levels.OutcomeFailed, overdueReason(a))
-		case !a.IsOverdue && !a.HasLostBus && (a.CatchUp || m.mustReturn(a)):
+		case !a.IsOverdue && !a.HasLostBus && (a.CatchUp || t.mustReturn(a)):
 			add(&a.Registration, levels.OutcomeWaiting, reasonAbsent)
 		}
 	}
-	for i := range state.CatchUps {
-		add(&state.CatchUps[i].Registration, levels.OutcomeWaiting, reasonCatchingUp)
+	for i := range t.CatchUps {
+		add(&t.CatchUps[i].Registration, levels.OutcomeWaiting, reasonCatchingUp)
 	}
 
 	return members

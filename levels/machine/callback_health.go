@@ -20,24 +20,24 @@ type UnwellComponent struct {
 }
 
 // reportHealth applies a client's report about a component, and reports a new failure.
-func (m *Machine) reportHealth(ev ComponentHealth) error {
-	registration := m.decidingRegistration(ev.Client, ev.Component)
+func (t *tracker) reportHealth(ev ComponentHealth) error {
+	registration := t.decidingRegistration(ev.Client, ev.Component)
 	if registration.ID == 0 {
 		return fmt.Errorf("report the health of %q: %w: only a client that has registered the component can report it",
 			ev.Component, levels.ErrNoSuchRegistration)
 	}
-	i := m.unwellIndex(ev.Client, ev.Component)
+	i := t.unwellIndex(ev.Client, ev.Component)
 	switch {
 	case ev.OK && i >= 0:
-		m.state.Unwell = slices.Delete(m.state.Unwell, i, i+1)
+		t.Unwell = slices.Delete(t.Unwell, i, i+1)
 	case ev.OK:
 	case i >= 0:
-		m.state.Unwell[i].Reason = givenReason(ev.Reason)
+		t.Unwell[i].Reason = givenReason(ev.Reason)
 	default:
-		m.state.Unwell = append(m.state.Unwell, UnwellComponent{registration, givenReason(ev.Reason)})
-		m.emit(ReportFailed{Participant: levels.Participant{
+		t.Unwell = append(t.Unwell, UnwellComponent{registration, givenReason(ev.Reason)})
+		t.emit(ReportFailed{Participant: levels.Participant{
 			Kind: levels.KindCallback, Name: ev.Component, Position: registration.Position,
-			Outcome: levels.OutcomeFailed, Reason: givenReason(ev.Reason), Ended: m.now,
+			Outcome: levels.OutcomeFailed, Reason: givenReason(ev.Reason), Ended: t.now,
 		}})
 	}
 
@@ -49,16 +49,16 @@ func givenReason(reason string) string {
 	return cmp.Or(strings.TrimSpace(reason), "no reason given")
 }
 
-func (m *Machine) unwellIndex(client levels.ClientID, component string) int {
-	return slices.IndexFunc(m.state.Unwell, func(unwell UnwellComponent) bool {
+func (s *callbacks) unwellIndex(client levels.ClientID, component string) int {
+	return slices.IndexFunc(s.Unwell, func(unwell UnwellComponent) bool {
 		return unwell.Registration.Client == client && unwell.Registration.Component == component
 	})
 }
 
 // decidingRegistration returns the registration that says what a component serves. Its ID is 0 if the client has not
 // registered the component.
-func (m *Machine) decidingRegistration(client levels.ClientID, component string) (found levels.Registration) {
-	for _, registration := range m.state.Registrations {
+func (s *callbacks) decidingRegistration(client levels.ClientID, component string) (found levels.Registration) {
+	for _, registration := range s.Registrations {
 		if registration.Client == client && registration.Component == component &&
 			(found.ID == 0 || servesRole(&registration) && !servesRole(&found)) {
 			found = registration
@@ -73,30 +73,30 @@ func servesRole(r *levels.Registration) bool {
 }
 
 // updateUnwell follows a change of the registrations. It forgets components without a registration.
-func (m *Machine) updateUnwell() {
-	remaining := m.state.Unwell[:0:0]
-	for _, unwell := range m.state.Unwell {
-		if _, exists := m.registration(unwell.Registration.ID); !exists || !servesRole(&unwell.Registration) {
-			unwell.Registration = m.decidingRegistration(unwell.Registration.Client, unwell.Registration.Component)
+func (s *callbacks) updateUnwell() {
+	remaining := s.Unwell[:0:0]
+	for _, unwell := range s.Unwell {
+		if _, exists := s.registration(unwell.Registration.ID); !exists || !servesRole(&unwell.Registration) {
+			unwell.Registration = s.decidingRegistration(unwell.Registration.Client, unwell.Registration.Component)
 		}
 		if unwell.Registration.ID != 0 {
 			remaining = append(remaining, unwell)
 		}
 	}
-	m.state.Unwell = remaining
+	s.Unwell = remaining
 }
 
 // unwellMembers returns the unhealthy components for the view. A component that serves a role counts for the role of
 // this node, any other one for init.
-func (m *Machine) unwellMembers() []levels.MemberView {
-	members := make([]levels.MemberView, 0, len(m.state.Unwell))
-	for _, unwell := range m.state.Unwell {
+func (t *tracker) unwellMembers() []levels.MemberView {
+	members := make([]levels.MemberView, 0, len(t.Unwell))
+	for _, unwell := range t.Unwell {
 		registration := unwell.Registration
 		target := levels.Target{Group: levels.Init.String(), Level: registration.Position.Level}
-		if servesRole(&registration) && m.state.Role.Leads() {
-			target.Group = m.state.Role.String()
+		if servesRole(&registration) && t.role.Leads() {
+			target.Group = t.role.String()
 		}
-		isOptional := m.state.Config.isMadeOptional(registration.Component, layout.StartPosition(target), registration.OnFailure)
+		isOptional := t.config.isMadeOptional(registration.Component, layout.StartPosition(target), registration.OnFailure)
 		members = append(members, levels.MemberView{
 			Component: registration.Component, Unit: registration.Unit, Target: target,
 			Outcome: levels.OutcomeFailed, Reason: unwell.Reason, Ended: true, Optional: isOptional,

@@ -10,30 +10,29 @@ import (
 // A program with a demote callback may be primary from the moment at which its node is master, until all such callbacks have succeeded.
 // For that time its unit counts as one of the master, so it is ended if the lease ends or the demote goes on without it.
 
-func (m *Machine) undemotedIndex(key registrationKey) int {
-	return slices.IndexFunc(m.state.Callbacks.Undemoted, func(r levels.Registration) bool { return keyOf(&r) == key })
+func (s *callbacks) undemotedIndex(key registrationKey) int {
+	return slices.IndexFunc(s.Undemoted, func(r levels.Registration) bool { return keyOf(&r) == key })
 }
 
-func (m *Machine) noteDemoted(key registrationKey) {
+func (s *callbacks) noteDemoted(key registrationKey) {
 	if key.position.Sequence != levels.Demote {
 		return
 	}
-	if i := m.undemotedIndex(key); i >= 0 {
-		m.state.Callbacks.Undemoted = slices.Delete(m.state.Callbacks.Undemoted, i, i+1)
+	if i := s.undemotedIndex(key); i >= 0 {
+		s.Undemoted = slices.Delete(s.Undemoted, i, i+1)
 	}
 }
 
 // noteDemoteAnswered applies a call that has succeeded. The program is then not stopping, even if it has just unregistered.
-func (m *Machine) noteDemoteAnswered(r *levels.Registration) {
-	if m.noteDemoted(keyOf(r)); r.Position.Sequence == levels.Demote {
-		m.forgetStopped(r.Unit)
+func (s *callbacks) noteDemoteAnswered(r *levels.Registration) {
+	if s.noteDemoted(keyOf(r)); r.Position.Sequence == levels.Demote {
+		s.forgetStopped(r.Unit)
 	}
 }
 
-func (m *Machine) notePrimaryStopped(unit string) {
-	state := &m.state.Callbacks
-	state.Undemoted = slices.DeleteFunc(state.Undemoted, func(r levels.Registration) bool { return r.Unit == unit })
-	m.forgetStopped(unit)
+func (s *callbacks) notePrimaryStopped(unit string) {
+	s.Undemoted = slices.DeleteFunc(s.Undemoted, func(r levels.Registration) bool { return r.Unit == unit })
+	s.forgetStopped(unit)
 }
 
 // maxStoppedPrimaries bounds that list, because transient units may have a new name each time.
@@ -41,61 +40,61 @@ const maxStoppedPrimaries = 64
 
 // keepStopped precedes forgetCallback for a unit that may be ending without its demote. It stays listed unless it is seen running. With
 // KillMode=process, the primary may even outlast the stop.
-func (m *Machine) keepStopped(r *levels.Registration) {
-	if state := &m.state.Callbacks; m.state.Role == levels.RoleMaster && m.undemotedIndex(keyOf(r)) >= 0 && m.mayEnd(r) {
-		m.forgetStopped(r.Unit)
-		state.Stopped = append(state.Stopped[max(0, len(state.Stopped)+1-maxStoppedPrimaries):], r.Unit)
+func (t *tracker) keepStopped(r *levels.Registration) {
+	if t.role == levels.RoleMaster && t.undemotedIndex(keyOf(r)) >= 0 && t.mayEnd(r) {
+		t.forgetStopped(r.Unit)
+		t.Stopped = append(t.Stopped[max(0, len(t.Stopped)+1-maxStoppedPrimaries):], r.Unit)
 	}
 }
 
-func (m *Machine) forgetStopped(unit string) {
-	m.state.Callbacks.Stopped = slices.DeleteFunc(m.state.Callbacks.Stopped, func(other string) bool { return other == unit })
+func (s *callbacks) forgetStopped(unit string) {
+	s.Stopped = slices.DeleteFunc(s.Stopped, func(other string) bool { return other == unit })
 }
 
 // mayMakePrimaries reports whether the node is master, and has not begun to demote.
-func (m *Machine) mayMakePrimaries() bool {
-	return m.state.Role == levels.RoleMaster && (m.state.Run == nil || m.state.Run.Sequence != levels.Demote)
+func (t *tracker) mayMakePrimaries() bool {
+	return t.role == levels.RoleMaster && t.run.Sequence != levels.Demote
 }
 
 // notePrimary adds a new registration to the list.
-func (m *Machine) notePrimary(r *levels.Registration, mayBeListed bool) {
-	if r.Position.Sequence == levels.Demote && m.mayMakePrimaries() && isTracked(r) {
-		if m.forgetStopped(r.Unit); mayBeListed {
-			m.noteDemoted(keyOf(r))
+func (t *tracker) notePrimary(r *levels.Registration, mayBeListed bool) {
+	if r.Position.Sequence == levels.Demote && t.mayMakePrimaries() && isTracked(r) {
+		if t.forgetStopped(r.Unit); mayBeListed {
+			t.noteDemoted(keyOf(r))
 		}
-		m.state.Callbacks.Undemoted = append(m.state.Callbacks.Undemoted, *r)
+		t.Undemoted = append(t.Undemoted, *r)
 	}
 }
 
 // listPrimaries makes the list anew. It follows the start of a run, and a new configuration.
-func (m *Machine) listPrimaries() {
-	if !m.mayMakePrimaries() {
+func (t *tracker) listPrimaries() {
+	if !t.mayMakePrimaries() {
 		return
 	}
-	m.state.Callbacks.Undemoted = nil
-	for r := range m.knownCallbacks() {
-		m.notePrimary(r, false)
+	t.Undemoted = nil
+	for r := range t.knownCallbacks() {
+		t.notePrimary(r, false)
 	}
 }
 
-func (m *Machine) mayEnd(r *levels.Registration) bool {
-	return isOwnService(r.Unit) && !m.state.Config.isOptionalCallback(r)
+func (t *tracker) mayEnd(r *levels.Registration) bool {
+	return isOwnService(r.Unit) && !t.config.isOptionalCallback(r)
 }
 
-// Primaries returns the units that count as the master's because their demote callbacks have not succeeded yet, sorted.
-func (m *Machine) Primaries() []string { return m.primariesOf(func(levels.Level) bool { return true }) }
+// primaries returns the units that count as the master's because their demote callbacks have not succeeded yet, sorted.
+func (t *tracker) primaries() []string { return t.primariesOf(func(levels.Level) bool { return true }) }
 
-func (m *Machine) hasPrimaries() bool {
-	return len(m.state.Callbacks.Stopped) > 0 || slices.ContainsFunc(m.state.Callbacks.Undemoted, func(r levels.Registration) bool { return m.mayEnd(&r) })
+func (t *tracker) hasPrimaries() bool {
+	return len(t.Stopped) > 0 || slices.ContainsFunc(t.Undemoted, func(r levels.Registration) bool { return t.mayEnd(&r) })
 }
 
-func (m *Machine) primariesOf(matches func(levels.Level) bool) (units []string) {
-	units = slices.Concat(m.state.Callbacks.Stopped)
+func (t *tracker) primariesOf(matches func(levels.Level) bool) (units []string) {
+	units = slices.Concat(t.Stopped)
 	decided := "" // a program registers its callbacks in a row, and may have a thousand
-	for i := range m.state.Callbacks.Undemoted {
-		switch r := &m.state.Callbacks.Undemoted[i]; {
+	for i := range t.Undemoted {
+		switch r := &t.Undemoted[i]; {
 		case r.Unit == decided, !matches(r.Position.Level):
-		case m.mayEnd(r):
+		case t.mayEnd(r):
 			decided, units = r.Unit, append(units, r.Unit)
 		case !isOwnService(r.Unit):
 			decided = r.Unit
@@ -106,14 +105,14 @@ func (m *Machine) primariesOf(matches func(levels.Level) bool) (units []string) 
 }
 
 // strayPrimaries returns a callback of each component that may be primary although the mastership has ended.
-func (m *Machine) strayPrimaries() (strays []levels.Registration) {
-	isMaster := m.state.Role == levels.RoleMaster
-	if isMaster && !m.state.ElectionRole.Lost {
+func (t *tracker) strayPrimaries() (strays []levels.Registration) {
+	isMaster := t.role == levels.RoleMaster
+	if isMaster && !t.hasLostLease {
 		return nil
 	}
 	isListed := map[string]bool{}
-	for _, r := range m.state.Callbacks.Undemoted {
-		if !isListed[r.Component] && !m.state.Config.isOptionalCallback(&r) && (!isMaster || !m.mayEnd(&r)) {
+	for _, r := range t.Undemoted {
+		if !isListed[r.Component] && !t.config.isOptionalCallback(&r) && (!isMaster || !t.mayEnd(&r)) {
 			isListed[r.Component], strays = true, append(strays, r)
 		}
 	}
@@ -121,34 +120,11 @@ func (m *Machine) strayPrimaries() (strays []levels.Registration) {
 	return strays
 }
 
-// endPrimaries stops the units whose callback at this level of a demote has not succeeded, before the lower levels lose what those use. It
-// reports whether there were any.
-func (m *Machine) endPrimaries() bool {
-	run := m.state.Run
-	if run.Sequence != levels.Demote || !run.LevelInvoked || m.unitsLeftToSystemd() {
-		return false
-	}
-	units := m.primariesOf(func(level levels.Level) bool {
-		return level == run.level() || run.atLast() && level > run.LevelRange.Top
-	})
-	units = slices.DeleteFunc(units, func(unit string) bool {
-		_, isTried := m.byMember[participantKey{levels.Target{}, unit, true}]
-
-		return isTried
-	})
-	if len(units) > 0 {
-		haveAllFailed := !slices.ContainsFunc(units, func(unit string) bool { return !m.hasClientFailed(unit) })
-		m.runStage(Stage{Kind: StageStopUnits, Units: units, Kill: run.LostLease || haveAllFailed})
-	}
-
-	return len(units) > 0
-}
-
 // hasClientFailed reports whether the unit is down after a failure. systemd no longer stops what is left in it.
-func (m *Machine) hasClientFailed(unit string) bool {
-	return slices.ContainsFunc(m.state.Callbacks.Absent, func(a absentCallback) bool { return a.Unit == unit && a.Failure != "" })
+func (s *callbacks) hasClientFailed(unit string) bool {
+	return slices.ContainsFunc(s.Absent, func(a absentCallback) bool { return a.Unit == unit && a.Failure != "" })
 }
 
-func (m *Machine) primariesAmong(units []string) []string {
-	return slices.Concat(slices.DeleteFunc(m.Primaries(), func(unit string) bool { return !slices.Contains(units, unit) }))
+func (t *tracker) primariesAmong(units []string) []string {
+	return slices.Concat(slices.DeleteFunc(t.primaries(), func(unit string) bool { return !slices.Contains(units, unit) }))
 }

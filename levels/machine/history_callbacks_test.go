@@ -20,7 +20,7 @@ func TestRandomHistoriesOfCallbackServices(t *testing.T) {
 		for range 50 {
 			h.serviceEvent()
 			h.step(Ticked{})
-			if at := h.machine.callbackWake(); at != 0 && at <= h.now {
+			if at := h.machine.callbacks.wake(); at != 0 && at <= h.now {
 				h.fatal("a deadline has passed without effect")
 			}
 			for _, call := range h.machine.View().Pending {

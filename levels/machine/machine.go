@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -44,23 +43,21 @@ type Machine struct {
 	state Snapshot
 
 	// These parts have their own state, which Save puts into the snapshot.
-	targets *layout.Targets
-	units   *recovery.Units
-	memory  *recovery.Memory
+	targets   *layout.Targets
+	units     *recovery.Units
+	memory    *recovery.Memory
+	callbacks *callbacks
 	// startedTargets are the active targets that were not empty, and lostTargets those of them that have gone down.
 	startedTargets, lostTargets map[levels.Target]bool
 
 	// These fields are derived from state. Restore rebuilds them.
-	checks            recovery.Checks
-	required          map[levels.Position][]string
-	registrationByKey map[registrationKey]levels.RegistrationID
-	registrationsAt   map[levels.Position][]levels.RegistrationID
-	perClient         map[levels.ClientID]int
-	byTag             map[levels.Tag]int
-	byComponent       map[string]int
-	byTask            map[taskUnit]int
-	byMember          map[participantKey]int
-	busyCount         int
+	checks      recovery.Checks
+	required    map[levels.Position][]string
+	byTag       map[levels.Tag]int
+	byComponent map[string]int
+	byTask      map[taskUnit]int
+	byMember    map[participantKey]int
+	busyCount   int
 	// mayAwait is false if no participant has IsAwaited. It saves a scan in each step.
 	mayAwait bool
 
@@ -70,12 +67,6 @@ type Machine struct {
 	// These fields belong to the step in progress.
 	now    levels.Instant
 	result Result
-}
-
-// registrationKey is unique among the registrations.
-type registrationKey struct {
-	component string
-	position  levels.Position
 }
 
 // taskUnit identifies a participant by its task and unit.
@@ -108,15 +99,15 @@ const (
 func New(options Options) *Machine {
 	first := max(options.FirstTag, 1)
 	machine := &Machine{state: Snapshot{
-		Config:           options.Config,
-		State:            levels.StateJoining,
-		Qualified:        options.Qualified,
-		FirstTag:         first,
-		NextTag:          first,
-		NextRun:          max(options.FirstRun, 1),
-		NextRegistration: 1,
-		NextOperation:    1,
-		NextTask:         1,
+		Config:        options.Config,
+		State:         levels.StateJoining,
+		Qualified:     options.Qualified,
+		FirstTag:      first,
+		NextTag:       first,
+		NextRun:       max(options.FirstRun, 1),
+		registry:      registry{NextRegistration: 1},
+		NextOperation: 1,
+		NextTask:      1,
 	}}
 	machine.state.Recovery.FailedStarts = options.FailedStarts
 	machine.index()
@@ -159,11 +150,9 @@ func (m *Machine) index() {
 	m.state.Saved = recovery.Saved{}
 	m.checks = recovery.NewChecks(m.state.Checks)
 	m.indexConfig()
-	m.registrationByKey, m.registrationsAt = map[registrationKey]levels.RegistrationID{}, map[levels.Position][]levels.RegistrationID{}
-	m.perClient = map[levels.ClientID]int{}
-	for _, registration := range m.state.Registrations {
-		m.indexRegistration(registration)
-	}
+	m.callbacks = newCallbacks(m.state.registry, m.state.Callbacks)
+	m.state.registry = registry{}
+	m.state.Callbacks = callbackState{}
 	m.indexParticipants()
 }
 
@@ -186,12 +175,6 @@ func (m *Machine) indexConfig() {
 	for _, names := range m.required {
 		slices.Sort(names)
 	}
-}
-
-func (m *Machine) indexRegistration(registration levels.Registration) {
-	m.registrationByKey[registrationKey{registration.Component, registration.Position}] = registration.ID
-	m.registrationsAt[registration.Position] = append(m.registrationsAt[registration.Position], registration.ID)
-	m.perClient[registration.Client]++
 }
 
 // indexParticipants rebuilds the maps of the running level's participants.
@@ -224,18 +207,6 @@ func (m *Machine) indexParticipant(i int) {
 	if participant.Busy {
 		m.busyCount++
 	}
-}
-
-// registration finds a registration by its ID, by which the list is sorted.
-func (m *Machine) registration(id levels.RegistrationID) (levels.Registration, bool) {
-	i, found := slices.BinarySearchFunc(m.state.Registrations, id, func(r levels.Registration, id levels.RegistrationID) int {
-		return cmp.Compare(r.ID, id)
-	})
-	if !found {
-		return levels.Registration{}, false
-	}
-
-	return m.state.Registrations[i], true
 }
 
 // Step applies one event at the time now and returns the resulting actions. A rejected request
@@ -273,7 +244,7 @@ func (m *Machine) applyEvent(ev Event) (changed bool, err error) {
 	case CallbackDone:
 		return true, m.callbackDone(ev)
 	case ComponentHealth:
-		return true, m.reportHealth(ev)
+		return true, m.tracker().reportHealth(ev)
 	case CancellationSubscribed:
 		return true, m.subscribe(ev.Client)
 	case OperationRequested:
@@ -330,7 +301,7 @@ func (m *Machine) applyObservation(ev Event) {
 		m.supervision().NoteStoppedServices(ev.Config.Recovery.Stopped)
 		m.state.Config = ev.Config
 		m.indexConfig()
-		m.listPrimaries()
+		m.tracker().listPrimaries()
 	case RoleReleased:
 		m.roleReleased(ev)
 	case Ticked:
@@ -382,5 +353,5 @@ func (m *Machine) wake() levels.Instant {
 		at = at.Earlier(sync.Task.Deadline)
 	}
 
-	return at.Earlier(m.recoveryWake()).Earlier(m.nodesWake()).Earlier(m.callbackWake())
+	return at.Earlier(m.recoveryWake()).Earlier(m.nodesWake()).Earlier(m.callbacks.wake())
 }

@@ -9,7 +9,26 @@ import (
 	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
-// All that package recovery knows of the machine is copied in this file.
+// All that package recovery and the callbacks know of the machine is copied in this file.
+
+// tracker returns the callbacks, with the node as it is now. Do not keep the result across a change of the node.
+func (m *Machine) tracker() *tracker {
+	state := &m.state
+
+	return &tracker{
+		callbacks: m.callbacks, now: m.now, nodeState: state.State, role: state.Role, isReady: state.Ready, hasLostLease: state.ElectionRole.Lost,
+		config: &state.Config, targets: m.targets, retained: state.RetainedUnits, run: state.Run.point(), actions: &m.result.Actions,
+	}
+}
+
+// point returns the zero value for nil.
+func (r *RunState) point() runPoint {
+	if r == nil {
+		return runPoint{}
+	}
+
+	return runPoint{Position: r.position(), to: r.To, isCancelling: r.Phase == levels.PhaseCancelling, lateStops: r.LateStops, index: r.Index}
+}
 
 // gatherFacts returns what the rules read. Each step gathers them once for its decision, again after it has acted on one, and at its end
 // for the views.
@@ -62,8 +81,8 @@ func (m *Machine) work() *recovery.Work {
 func (m *Machine) situation() *recovery.Situation {
 	run := m.state.Run
 	situation := &recovery.Situation{
-		Work: *m.work(), Components: append(m.unwellMembers(), m.unreadyComponents()...), Useless: m.uselessUnits(),
-		HasPrimaries: m.hasPrimaries(), HasRun: run != nil, IsStartingAsMaster: m.isStartingAsMaster(),
+		Work: *m.work(), Components: append(m.tracker().unwellMembers(), m.tracker().unreadyComponents(m.units.HasEnded)...), Useless: m.callbacks.uselessUnits(),
+		HasPrimaries: m.tracker().hasPrimaries(), HasRun: run != nil, IsStartingAsMaster: m.isStartingAsMaster(),
 		IsIdle:      m.isAtRest() && m.state.Release == nil && (m.state.Operation == nil || m.isStalled()),
 		IsPromoting: run.isPromoteToMaster() && run.Phase != levels.PhaseHeld,
 	}
@@ -126,7 +145,7 @@ func (m *Machine) failedStep() *ParticipantState {
 // promote requires never counts as absent: the role may start it, so every standby would look unhealthy.
 func (m *Machine) isAbsent(name string) bool {
 	required := m.state.Config.Components[name].Required
-	isRegistered := func(at levels.Position) bool { return m.registrationByKey[registrationKey{name, at}] != 0 }
+	isRegistered := func(at levels.Position) bool { return m.callbacks.byKey[registrationKey{name, at}] != 0 }
 
 	return slices.ContainsFunc(required, func(at levels.Position) bool { return at.Sequence == levels.Init }) && !slices.ContainsFunc(required, isRegistered)
 }

@@ -81,16 +81,16 @@ func (m *Machine) checkOperation(test func(string, bool)) {
 }
 
 func (m *Machine) checkLists(test func(string, bool)) {
-	test("registration-order", ascending(m.state.Registrations, func(r levels.Registration) levels.RegistrationID { return r.ID }) &&
-		(len(m.state.Registrations) == 0 || m.state.Registrations[len(m.state.Registrations)-1].ID < m.state.NextRegistration) &&
-		len(m.registrationByKey) == len(m.state.Registrations))
+	test("registration-order", ascending(m.callbacks.Registrations, func(r levels.Registration) levels.RegistrationID { return r.ID }) &&
+		(len(m.callbacks.Registrations) == 0 || m.callbacks.Registrations[len(m.callbacks.Registrations)-1].ID < m.callbacks.NextRegistration) &&
+		len(m.callbacks.byKey) == len(m.callbacks.Registrations))
 	whole := true
-	for _, registration := range m.state.Registrations {
+	for _, registration := range m.callbacks.Registrations {
 		whole = whole && registration.Component != "" && registration.Client != "" &&
 			(slices.Contains(levels.Sequences(), registration.Position.Sequence) || registration.Position.Sequence.IsNotification())
 	}
 	test("registration-complete", whole)
-	following := lists.Filter(m.state.Registrations, func(r levels.Registration) bool { return r.HasFollower() })
+	following := lists.Filter(m.callbacks.Registrations, func(r levels.Registration) bool { return r.HasFollower() })
 	test("follower-registered", slices.EqualFunc(m.state.Followers, following,
 		func(f follower, r levels.Registration) bool { return f.ID == r.ID && f.Position == r.Position }))
 	test("subscriber-order", ascending(m.state.CancelSubscribers, func(c levels.ClientID) levels.ClientID { return c }))
@@ -201,6 +201,6 @@ func (m *Machine) checkIndex(test func(string, bool)) {
 	fresh := &Machine{state: m.Save()}
 	fresh.index()
 	test("index-current", fresh.busyCount == m.busyCount &&
-		len(fresh.perClient) == len(m.perClient) && len(fresh.byComponent) == len(m.byComponent) &&
-		maps.Equal(fresh.byTag, m.byTag) && maps.Equal(fresh.byTask, m.byTask) && maps.Equal(fresh.registrationByKey, m.registrationByKey))
+		len(fresh.callbacks.perClient) == len(m.callbacks.perClient) && len(fresh.byComponent) == len(m.byComponent) &&
+		maps.Equal(fresh.byTag, m.byTag) && maps.Equal(fresh.byTask, m.byTask) && maps.Equal(fresh.callbacks.byKey, m.callbacks.byKey))
 }

@@ -167,7 +167,7 @@ func TestCheckFindsWrongIndex(t *testing.T) {
 		"busy":         func(m *Machine) { m.busyCount++ },
 		"tag":          func(m *Machine) { clear(m.byTag) },
 		"task":         func(m *Machine) { clear(m.byTask) },
-		"registration": func(m *Machine) { m.registrationByKey[registrationKey{component: "x"}] = 1 },
+		"registration": func(m *Machine) { m.callbacks.byKey[registrationKey{component: "x"}] = 1 },
 	} {
 		machine := busyMachine(t)
 		if err := machine.Check(); err != nil {

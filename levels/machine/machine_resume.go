@@ -33,7 +33,7 @@ func (m *Machine) resume() {
 		again.Resume = true
 		m.emit(again)
 	}
-	m.state.Callbacks.Start = nil // the next observation shows whether it is still needed
+	m.callbacks.Start = nil // the next observation shows whether it is still needed
 	m.resumeNodes()
 	if m.state.Leave != nil {
 		m.emit(*m.state.Leave)
@@ -60,7 +60,7 @@ func (m *Machine) resumeRun() {
 		if participant.Tag != 0 && participant.Busy {
 			m.emit(Invoke{
 				Tag: participant.Tag, Registration: participant.Registration, Position: participant.Position,
-				Noboot: run.Noboot, Failover: run.Failover, Info: run.Info, Resume: true, CatchUp: m.isCatchUp(&participant.Registration),
+				Noboot: run.Noboot, Failover: run.Failover, Info: run.Info, Resume: true, CatchUp: m.callbacks.isCatchUp(&participant.Registration),
 			})
 		}
 	}

@@ -42,8 +42,8 @@ func (m *Machine) Services() []levels.ServiceView {
 func (m *Machine) service(target levels.Target, unit string, end levels.MemberView) levels.ServiceView {
 	last, _ := m.units.Outcome(target, unit)
 	service := levels.ServiceView{
-		Name: unit, Kind: levels.ServiceUnit, Unit: unit, Node: m.state.Config.Node, Target: target, Wanted: m.isWanted(target, unit),
-		State: levels.ServiceStopped,
+		Name: unit, Kind: levels.ServiceUnit, Unit: unit, Node: m.state.Config.Node, Target: target, State: levels.ServiceStopped,
+		Wanted: m.targets.Active[target] && !m.state.Run.point().hasStopped(target, unit),
 	}
 	failing, isFailing := m.checks.Judging(unit, func(c *levels.CheckView) bool { return c.State == levels.CheckFailing })
 	doubted, isInDoubt := m.checks.Judging(unit, (*levels.CheckView).IsInDoubt)

@@ -50,16 +50,15 @@ type Snapshot struct {
 	Release *RoleRelease  `json:"release,omitempty"`
 	Leave   *LeaveCluster `json:"leave,omitempty"`
 
-	NextTag          levels.Tag            `json:"next_tag"`
-	FirstTag         levels.Tag            `json:"first_tag"`
-	NextRun          levels.RunNumber      `json:"next_run"`
-	NextRegistration levels.RegistrationID `json:"next_registration"`
-	NextOperation    levels.OperationID    `json:"next_operation"`
-	NextTask         levels.TaskID         `json:"next_work"`
+	NextTag       levels.Tag         `json:"next_tag"`
+	FirstTag      levels.Tag         `json:"first_tag"`
+	NextRun       levels.RunNumber   `json:"next_run"`
+	NextOperation levels.OperationID `json:"next_operation"`
+	NextTask      levels.TaskID      `json:"next_work"`
 
-	Registrations     []levels.Registration `json:"registrations"`
-	CancelSubscribers []levels.ClientID     `json:"subscribed"`
+	CancelSubscribers []levels.ClientID `json:"subscribed"`
 
+	registry
 	savedTargets
 	recovery.Saved
 
@@ -69,8 +68,6 @@ type Snapshot struct {
 	ReloadUntil levels.Instant         `json:"reload_until,omitempty"`
 	Operation   *OperationState        `json:"operation,omitempty"`
 	Operations  []levels.OperationView `json:"operations"`
-	// Unwell are the unhealthy components, in the order of their reports.
-	Unwell []UnwellComponent `json:"unwell,omitempty"`
 	// NodeHealth and Checks are the last ChecksObserved.
 	NodeHealth levels.NodeHealth  `json:"node_health,omitzero"`
 	Checks     []levels.CheckView `json:"checks,omitempty"`
@@ -333,6 +330,8 @@ type OperationState struct {
 // Save returns a copy of the state, which later steps do not change.
 func (m *Machine) Save() Snapshot {
 	snapshot := m.state.clone()
+	snapshot.registry = m.callbacks.registry.clone()
+	snapshot.Callbacks = m.callbacks.callbackState.clone()
 	snapshot.Saved = recovery.Save(m.units, m.memory)
 	snapshot.savedTargets = savedTargets{
 		ActiveTargets: layout.Sorted(m.targets.Active), Started: layout.Sorted(m.startedTargets), Lost: layout.Sorted(m.lostTargets),
@@ -346,10 +345,9 @@ func (m *Machine) Save() Snapshot {
 
 // clone copies everything that a later step may change in place.
 func (s Snapshot) clone() Snapshot {
-	s.Registrations = slices.Clone(s.Registrations)
+	s.registry = s.registry.clone()
 	s.CancelSubscribers = slices.Clone(s.CancelSubscribers)
 	s.Operations = slices.Clone(s.Operations)
-	s.Unwell = slices.Clone(s.Unwell)
 	s.Checks = slices.Clone(s.Checks)
 	s.RetainedUnits = slices.Clone(s.RetainedUnits)
 	s.MasterCalls = slices.Clone(s.MasterCalls)

@@ -14,7 +14,7 @@ import (
 // View returns a copy of the visible state.
 func (m *Machine) View() *levels.View {
 	view := m.ViewSummary()
-	view.Registrations = append(view.Registrations, m.state.Registrations...)
+	view.Registrations = append(view.Registrations, m.callbacks.Registrations...)
 	ended := byPlace(view.EndedMembers)
 	for _, target := range layout.Sorted(m.targets.Members) {
 		for _, unit := range m.targets.Members[target] {
@@ -62,7 +62,7 @@ func (m *Machine) ViewSummary() *levels.View {
 		Recovery:      m.facts.View(),
 		NodeHealth:    m.state.NodeHealth,
 	}
-	view.MissingMembers, view.StrayPrimaries = m.supervision().MissingNow(), m.strayPrimaries()
+	view.MissingMembers, view.StrayPrimaries = m.supervision().MissingNow(), m.tracker().strayPrimaries()
 	if view.FailedPromote = m.memory.Backoff(m.node()); view.FailedPromote != nil && view.FailedPromote.Active {
 		view.Barred = view.FailedPromote
 	}
@@ -81,7 +81,7 @@ func (m *Machine) Role() levels.Role { return m.state.Role }
 func (m *Machine) Clients() []levels.ClientID {
 	invoked := lists.Map(m.openInvocations(), func(open levels.InvocationView) levels.ClientID { return open.Registration.Client })
 
-	return lists.Union(m.state.CancelSubscribers, slices.Collect(maps.Keys(m.perClient)), invoked)
+	return lists.Union(m.state.CancelSubscribers, slices.Collect(maps.Keys(m.callbacks.perClient)), invoked)
 }
 
 // StartedTargets returns the lasting targets that were started and not stopped, lost ones included,
@@ -163,7 +163,7 @@ func (m *Machine) openInvocations() []levels.InvocationView {
 		open = append(open, levels.InvocationView{
 			Tag: participant.Tag, Registration: participant.Registration, Position: participant.Position, Noboot: run.Noboot,
 			Failover: run.Failover, Info: run.Info, Started: participant.Started, Deadline: participant.Deadline,
-			CatchUp: m.isCatchUp(&participant.Registration),
+			CatchUp: m.callbacks.isCatchUp(&participant.Registration),
 		})
 	}
 	slices.SortFunc(open, func(a, b levels.InvocationView) int { return cmp.Compare(a.Tag, b.Tag) })

@@ -37,7 +37,7 @@ func (m *Machine) addFollower(registration levels.Registration) {
 // dropFollowers forgets those whose registration has ended.
 func (m *Machine) dropFollowers() {
 	m.state.Followers = slices.DeleteFunc(m.state.Followers, func(f follower) bool {
-		_, exists := m.registration(f.ID)
+		_, exists := m.callbacks.registration(f.ID)
 
 		return !exists
 	})
@@ -54,7 +54,7 @@ func cloneFollowers(followers []follower) []follower {
 
 // openMasterCall invokes a registration. The argument call has the flags and the subject.
 func (m *Machine) openMasterCall(id levels.RegistrationID, call levels.InvocationView) {
-	call.Registration, _ = m.registration(id)
+	call.Registration, _ = m.callbacks.registration(id)
 	call.Tag, call.Position, call.Info = m.state.NextTag, call.Registration.Position, m.info()
 	call.Started, call.Deadline = m.now, m.now.Add(m.masterCallLimit(call.Registration))
 	if run := m.state.Run; call.Position.Sequence == levels.Init && run != nil && run.Sequence == levels.Promote {
@@ -117,7 +117,7 @@ func (m *Machine) expireMasterCalls() {
 	const reason = "no answer within the time limit"
 	for i := range m.state.MasterCalls {
 		if call := &m.state.MasterCalls[i]; m.now >= call.Deadline {
-			m.endCatchUp(call, reason)
+			m.tracker().endCatchUp(call, reason)
 		}
 	}
 	m.endMasterCalls(func(c *MasterCall) bool { return m.now >= c.Deadline }, reason)
@@ -136,7 +136,7 @@ func (m *Machine) masterCallDone(ev CallbackDone) (found bool, err error) {
 	if !ev.OK {
 		reason = givenReason(ev.Message)
 	}
-	m.endCatchUp(&m.state.MasterCalls[i], reason)
+	m.tracker().endCatchUp(&m.state.MasterCalls[i], reason)
 	m.endMasterCalls(func(c *MasterCall) bool { return c.Tag == ev.Tag }, reason)
 
 	return true, nil
@@ -164,8 +164,8 @@ func (m *Machine) announceMaster() {
 	}
 	failover := isNew && m.followsLostMaster()
 	m.state.ReadyMaster = ReadyMaster{Node: m.state.Master, Term: m.state.Term}
-	for _, id := range slices.Clone(m.registrationsAt[levels.Position{Sequence: levels.MasterChange}]) {
-		registration, _ := m.registration(id)
+	for _, id := range slices.Clone(m.callbacks.byPosition[levels.Position{Sequence: levels.MasterChange}]) {
+		registration, _ := m.callbacks.registration(id)
 		m.callForMaster(registration, failover)
 	}
 }

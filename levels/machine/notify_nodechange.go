@@ -214,7 +214,7 @@ func (m *Machine) limitChanges(f *follower, node levels.NodeID) {
 	for _, i := range slices.Backward(queued[len(queued)-2:]) {
 		f.Changes = slices.Delete(f.Changes, i, i+1)
 	}
-	registration, _ := m.registration(f.ID)
+	registration, _ := m.callbacks.registration(f.ID)
 	m.emit(ReportDropped{Reason: fmt.Sprintf("component %s misses two changes of %s, because %d wait for its answer",
 		registration.Component, node, maxQueuedChanges)})
 }

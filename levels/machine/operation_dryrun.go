@@ -130,20 +130,20 @@ func (m *Machine) describePlannedRun(run *RunState, stopped dryRun) []string {
 }
 
 func (m *Machine) describeCalls(run *RunState, level levels.Level, stopped dryRun) (actions []string) {
-	for r := range m.knownCallbacks() {
+	for r := range m.callbacks.knownCallbacks() {
 		if r.Position != (levels.Position{Sequence: run.Sequence, Level: level}) {
 			continue
 		}
-		switch a := m.absent(keyOf(r)); {
+		switch a := m.callbacks.absent(keyOf(r)); {
 		case stopped.units[r.Unit]:
 			actions = append(actions, fmt.Sprintf("skip %s, because %s has stopped", r.Component, r.Unit))
 		case a == nil:
 			actions = append(actions, "call "+r.Component)
-		case !a.isGoneFor(run):
+		case !a.isGoneFor(run.point()):
 			actions = append(actions, "call "+r.Component+" when it has registered again")
 		default:
 			actions = append(actions, fmt.Sprintf("skip %s, because %s", r.Component, a.reason()))
-			if m.undemotedIndex(keyOf(r)) >= 0 && m.mayEnd(r) {
+			if m.callbacks.undemotedIndex(keyOf(r)) >= 0 && m.tracker().mayEnd(r) {
 				actions = append(actions, m.describeStage(Stage{Kind: StageStopUnits, Units: []string{r.Unit}}, stopped)...)
 			}
 		}

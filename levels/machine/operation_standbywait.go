@@ -93,7 +93,7 @@ func (m *Machine) planClientPart(ev OperationRequested) (part clientPart) {
 // calledAt reports whom a level calls. The groups wait for the second part, but no unit waits for them.
 func (m *Machine) calledAt(part *clientPart, position levels.Position) (clients, replicas bool) {
 	clients = len(m.targets.Members[levels.SequenceTarget(position)]) > 0
-	for r := range m.knownCallbacks() {
+	for r := range m.callbacks.knownCallbacks() {
 		if r.Position == position && r.Component != names.GroupsComponent {
 			isReplica := m.isOfReplica(part, r)
 			clients, replicas = clients || !isReplica, replicas || isReplica
@@ -215,7 +215,7 @@ func (m *Machine) runsInBothRoles(unit string) bool {
 }
 
 func (m *Machine) isReplica(part *clientPart, unit string) bool {
-	for r := range m.knownCallbacks() {
+	for r := range m.callbacks.knownCallbacks() {
 		if m.unitOfCallback(r) == unit && !r.Position.Sequence.IsNotification() && m.isOfReplica(part, r) {
 			return true
 		}

@@ -42,7 +42,7 @@ func (m *Machine) unregisteredComponent() string {
 	}
 	for _, stop := range m.state.StoppedUnits {
 		i := slices.IndexFunc(stop.Registrations, func(r levels.Registration) bool {
-			_, registered := m.registrationByKey[registrationKey{r.Component, r.Position}]
+			_, registered := m.callbacks.byKey[registrationKey{r.Component, r.Position}]
 
 			return !registered
 		})

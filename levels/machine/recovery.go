@@ -83,8 +83,8 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 	for _, unit := range ev.Synced {
 		unread[unit] = true
 	}
-	m.noteRestarting(func(unit string) bool { return m.targets.IsMember(unit) && !unread[unit] }, ev.Members)
-	members := m.withReturning(m.units.WithoutSynced(ev.Members, unread, m.work()))
+	m.tracker().noteRestarting(func(unit string) bool { return m.targets.IsMember(unit) && !unread[unit] }, ev.Members)
+	members := m.callbacks.withReturning(m.units.WithoutSynced(ev.Members, unread, m.work()))
 	for _, member := range m.supervision().ObserveEnded(members, unread) {
 		m.reportEnded(member)
 	}

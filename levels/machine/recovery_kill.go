@@ -81,7 +81,7 @@ func (m *Machine) hungUnitStages(run *RunState) []Stage {
 		return nil
 	}
 	hasSteps := len(targetsOfGroup(m.targets.Members, levels.Demote.String())) > 0 ||
-		slices.ContainsFunc(m.state.Registrations, func(r levels.Registration) bool { return r.Position.Sequence == levels.Demote })
+		slices.ContainsFunc(m.callbacks.Registrations, func(r levels.Registration) bool { return r.Position.Sequence == levels.Demote })
 	primaries := m.Primaries()
 	var units []string
 	for _, fault := range m.gatherFacts().Hung() {

@@ -98,7 +98,7 @@ func (m *Machine) deferBlocked(target levels.Target, units []string) []string {
 func (m *Machine) stallReason() string {
 	position := m.state.Run.position()
 	target := levels.SequenceTarget(position)
-	hasCallbacks := len(m.registrationsAt[position])+len(m.required[position]) > 0 || m.hasAbsent(position)
+	hasCallbacks := len(m.callbacks.byPosition[position])+len(m.required[position]) > 0 || m.callbacks.hasAbsent(position)
 	hasScripts := target.Momentary() && len(m.targets.Members[target]) > 0
 	if !m.state.Run.startsServices() || !hasCallbacks && !hasScripts { // the units of a level are deferred instead
 		return ""

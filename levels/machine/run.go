@@ -23,6 +23,8 @@ func (r *RunState) position() levels.Position {
 
 func (r *RunState) atLast() bool { return r.Index == r.LevelRange.Len()-1 }
 
+func (r *RunState) startsServices() bool { return r.point().startsServices() }
+
 // advance makes all decisions that follow from the current state.
 func (m *Machine) advance() {
 	for range maxIterations {
@@ -38,8 +40,8 @@ func (m *Machine) advanceOnce() bool {
 		return true
 	}
 	m.recovery().trackComponents()
-	m.expireAbsent()
-	m.refreshCatchUps()
+	m.tracker().expireAbsent()
+	m.tracker().refreshCatchUps()
 	m.followAwaited()
 	run := m.state.Run
 	switch {
@@ -83,7 +85,7 @@ func (m *Machine) nextStage() bool {
 	if m.endPrimaries() {
 		return true
 	}
-	if run.LevelInvoked && m.waitFor(m.catchUpReason()) { // a unit of this level may have registered for a lower one
+	if run.LevelInvoked && m.waitFor(m.tracker().catchUpReason()) { // a unit of this level may have registered for a lower one
 		return false
 	}
 	if len(run.PendingStages) == 0 {
@@ -116,7 +118,7 @@ func (m *Machine) runStage(stage Stage) {
 	case StageStopUnits:
 		if !m.unitsLeftToSystemd() && (stage.Target == levels.Target{} || m.mayBeActive(stage.Target)) {
 			m.enterPhase(levels.PhaseStopping, "")
-			m.planReturn(m.primariesAmong(stage.Units))
+			m.callbacks.planReturn(m.tracker().primariesAmong(stage.Units), m.isLeftDown)
 			m.stopMembers(stage.Target, Task{Target: stage.Target, Units: stage.Units, Kill: run.Fenced || stage.Kill})
 		}
 	}
@@ -133,8 +135,8 @@ func (m *Machine) invokeAll() {
 	run := m.state.Run
 	run.LevelInvoked = true
 	position := run.position()
-	for _, id := range m.registrationsAt[position] {
-		registration, _ := m.registration(id)
+	for _, id := range m.callbacks.byPosition[position] {
+		registration, _ := m.callbacks.registration(id)
 		if m.skipsCall(run, &registration) {
 			continue
 		}
@@ -261,7 +263,7 @@ func (m *Machine) startRun(st planStep) {
 		op.Clients.HasCalled = op.Clients.HasCalled || m.callsClients(&op.Clients, run.Sequence)
 	}
 	m.outdateCatchUps(run)
-	m.listPrimaries()
+	m.tracker().listPrimaries()
 	m.emit(ReportSequenceStarted{Run: run.Number, Sequence: run.Sequence, Term: m.state.Term, Cause: run.Cause})
 	m.enterLevel(0)
 	if run.Sequence != levels.Demote && !run.StopsClients {
@@ -320,7 +322,7 @@ func (m *Machine) newRun(st planStep) *RunState {
 // are still called.
 func (m *Machine) levelRange(sequence levels.Sequence) levels.LevelRange {
 	levelRange := m.state.Config.Sequences[sequence].LevelRange
-	for _, registration := range m.state.Registrations {
+	for _, registration := range m.callbacks.Registrations {
 		if registration.Position.Sequence == sequence {
 			levelRange.Top = max(levelRange.Top, registration.Position.Level)
 		}

@@ -43,7 +43,7 @@ func (m *Machine) applyCompletedRun(run *RunState) {
 	switch run.Sequence {
 	case levels.Init:
 		m.state.Ready = true
-		m.missPromote()
+		m.tracker().missPromote()
 		m.setStateAndRole(levels.StateUp, m.state.Role)
 		m.memory.ClearBackoff(m.node())
 		m.reportReady()

@@ -39,7 +39,7 @@ func (m *Machine) isWaiting() bool {
 		}
 	} else {
 		run.WaitUntil, run.MissingComponents = 0, missingComponents
-		reason = cmp.Or(stall, m.catchUpReason(), m.gateReason())
+		reason = cmp.Or(stall, m.tracker().catchUpReason(), m.gateReason())
 	}
 
 	return m.waitFor(reason)
@@ -64,7 +64,7 @@ func (m *Machine) missingComponents() []string {
 	position := m.state.Run.position()
 	var missing []string
 	for _, name := range m.required[position] {
-		_, registered := m.registrationByKey[registrationKey{name, position}]
+		_, registered := m.callbacks.byKey[registrationKey{name, position}]
 		if !registered && !m.skipsCall(m.state.Run, &levels.Registration{Component: name, Position: position}) {
 			missing = append(missing, name)
 		}
@@ -130,9 +130,9 @@ func (m *Machine) servesEveryRole() bool {
 		return true
 	}
 
-	return m.hasAbsent(position) || slices.ContainsFunc(m.registrationsAt[position], func(id levels.RegistrationID) bool {
-		registration, _ := m.registration(id)
-		deciding := m.decidingRegistration(registration.Client, registration.Component)
+	return m.callbacks.hasAbsent(position) || slices.ContainsFunc(m.callbacks.byPosition[position], func(id levels.RegistrationID) bool {
+		registration, _ := m.callbacks.registration(id)
+		deciding := m.callbacks.decidingRegistration(registration.Client, registration.Component)
 
 		return !servesRole(&deciding)
 	})

@@ -82,13 +82,13 @@ func (m *Machine) repeatFailed(selects func(ParticipantState) bool) {
 // retryCallback invokes a component again. If it is not registered, it gets time to register.
 func (m *Machine) retryCallback(i int) {
 	participant := &m.state.Run.Participants[i]
-	if id, registered := m.registrationByKey[registrationKey{participant.Name, participant.Position}]; registered {
-		registration, _ := m.registration(id)
+	if id, registered := m.callbacks.byKey[registrationKey{participant.Name, participant.Position}]; registered {
+		registration, _ := m.callbacks.registration(id)
 		m.invoke(i, registration)
 
 		return
 	}
-	if a := m.absent(registrationKey{participant.Name, participant.Position}); a != nil {
+	if a := m.callbacks.absent(registrationKey{participant.Name, participant.Position}); a != nil {
 		participant.HasStartedUnit = false
 		m.await(i, a.Registration, reasonAbsent)
 

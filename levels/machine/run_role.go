@@ -34,7 +34,7 @@ func (m *Machine) roleChanged(ev RoleChanged) {
 		m.state.Failed = nil
 	}
 	if ev.Lost && m.state.Role == levels.RoleMaster {
-		m.planReturn(m.Primaries())
+		m.callbacks.planReturn(m.Primaries(), m.isLeftDown)
 	}
 	run := m.state.Run
 	if ev.Lost && run != nil && run.Sequence == levels.Demote && !run.LostLease && !m.desiredRole().Leads() {

@@ -288,7 +288,7 @@ func (m *Machine) unitStops(levelRange levels.LevelRange) []UnitStop {
 		isOfInit := func(r levels.Registration) bool {
 			return r.Position.Sequence == levels.Init && unitOf[r.Component] == unit
 		}
-		stops = append(stops, UnitStop{Index: index, Unit: unit, Registrations: lists.Filter(m.state.Registrations, isOfInit)})
+		stops = append(stops, UnitStop{Index: index, Unit: unit, Registrations: lists.Filter(m.callbacks.Registrations, isOfInit)})
 	}
 
 	return stops
@@ -297,7 +297,7 @@ func (m *Machine) unitStops(levelRange levels.LevelRange) []UnitStop {
 // lastShutLevels returns the last shut level of each component that has one.
 func (m *Machine) lastShutLevels(levelRange levels.LevelRange) map[string]int {
 	last := map[string]int{}
-	for registration := range m.knownCallbacks() {
+	for registration := range m.callbacks.knownCallbacks() {
 		index, inside := levelRange.Index(registration.Position.Level)
 		if inside && registration.Position.Sequence == levels.Shut {
 			last[registration.Component] = max(last[registration.Component], index)
@@ -310,7 +310,7 @@ func (m *Machine) lastShutLevels(levelRange levels.LevelRange) map[string]int {
 // unitsOfComponents returns the configured unit of each component, or else the unit of its client.
 func (m *Machine) unitsOfComponents() map[string]string {
 	units := map[string]string{}
-	for registration := range m.knownCallbacks() {
+	for registration := range m.callbacks.knownCallbacks() {
 		if registration.Unit != "" {
 			units[registration.Component] = registration.Unit
 		}

@@ -45,7 +45,7 @@ func (m *Machine) stopMembers(target levels.Target, task Task) {
 func (m *Machine) stopAction(task Task) StopUnits {
 	return StopUnits{
 		Task: task.ID, Target: task.Target, Units: task.Units, Keep: task.Keep, NotKept: m.notKept(task.Target), Kill: task.Kill,
-		Primaries: m.primariesAmong(task.Units),
+		Primaries: m.tracker().primariesAmong(task.Units),
 	}
 }
 
@@ -131,7 +131,7 @@ func (m *Machine) finishMember(id levels.TaskID, member levels.Member) (i int, f
 	participant := &m.state.Run.Participants[i]
 	member = m.recovery().noteResult(participant, member)
 	if participant.Stop && (member.Outcome == levels.OutcomeDone || member.Outcome == levels.OutcomeAlready) {
-		m.notePrimaryStopped(member.Unit)
+		m.callbacks.notePrimaryStopped(member.Unit)
 	}
 	switch {
 	case participant.StopAttempts > 0 || participant.Outcome != levels.OutcomeRunning:
@@ -186,7 +186,7 @@ func (m *Machine) finishTask(ev TaskFinished) {
 
 		return
 	}
-	if start := m.state.Callbacks.Start; start != nil && start.ID == ev.Task {
+	if start := m.callbacks.Start; start != nil && start.ID == ev.Task {
 		m.finishReturn(ev)
 
 		return
@@ -263,7 +263,7 @@ func (m *Machine) observeMembers(ev MembersObserved) {
 	m.targets = layout.New(ev.Members, before.Active)
 	m.updateFormer(before.Members, ev.Released)
 	m.supervision().ObserveMembers(ev.Missing)
-	m.noteRemovedPrimaries(before)
+	m.tracker().noteRemovedPrimaries(before)
 }
 
 func (m *Machine) targetLost(target levels.Target) {

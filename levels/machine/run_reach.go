@@ -2,7 +2,6 @@ package machine
 
 import (
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 
@@ -23,26 +22,10 @@ type plannedStop struct {
 	Mirror int           `json:"mirror"`
 }
 
-// knownCallbacks returns the registered callbacks, and then the absent ones.
-func (m *Machine) knownCallbacks() iter.Seq[*levels.Registration] {
-	return func(yield func(*levels.Registration) bool) {
-		for i := range m.state.Registrations {
-			if !yield(&m.state.Registrations[i]) {
-				return
-			}
-		}
-		for i := range m.state.Callbacks.Absent {
-			if !yield(&m.state.Callbacks.Absent[i].Registration) {
-				return
-			}
-		}
-	}
-}
-
 // callbackLevels returns the indexes of the levels at which the run calls each member.
 func (m *Machine) callbackLevels(run *RunState) map[string][]int {
 	calledAt := map[string][]int{}
-	for r := range m.knownCallbacks() {
+	for r := range m.callbacks.knownCallbacks() {
 		index, inside := run.LevelRange.Index(r.Position.Level)
 		if r.Position.Sequence == run.Sequence && inside && m.targets.IsMember(r.Unit) && isTracked(r) {
 			calledAt[r.Unit] = append(calledAt[r.Unit], index)
@@ -121,15 +104,6 @@ func withLateStops(run *RunState, index int, stages []Stage) []Stage {
 	return stages
 }
 
-// isWanted reports whether the target is active, and the run has not stopped this member before the others.
-func (m *Machine) isWanted(target levels.Target, unit string) bool {
-	run := m.state.Run
-
-	return m.targets.Active[target] && (run == nil || !slices.ContainsFunc(run.LateStops, func(stop plannedStop) bool {
-		return stop.Target == target && stop.Unit == unit && stop.Index < run.Index
-	}))
-}
-
 // missedCallbacks returns the callbacks that cannot be reached, and then the others that have missed their level.
 func (m *Machine) missedCallbacks() (missed []levels.MissedCallback) {
 	type place struct {
@@ -138,7 +112,7 @@ func (m *Machine) missedCallbacks() (missed []levels.MissedCallback) {
 		catchUp  bool
 	}
 	reasons, isUnreachable := map[place]string{}, map[registrationKey]bool{}
-	for r := range m.knownCallbacks() {
+	for r := range m.callbacks.knownCallbacks() {
 		if !m.targets.IsMember(r.Unit) || !isTracked(r) {
 			continue
 		}
@@ -154,7 +128,7 @@ func (m *Machine) missedCallbacks() (missed []levels.MissedCallback) {
 		}
 	}
 
-	return slices.Concat(missed, slices.DeleteFunc(slices.Clone(m.state.Callbacks.Missed), func(c levels.MissedCallback) bool {
+	return slices.Concat(missed, slices.DeleteFunc(slices.Clone(m.callbacks.Missed), func(c levels.MissedCallback) bool {
 		return isUnreachable[registrationKey{c.Component, c.Position}]
 	}))
 }

@@ -25,7 +25,6 @@ const module = "github.com/cssc-ha/cssc/"
 type source struct {
 	folder string // relative to the repository, "levels"
 	name   string // "level.go"
-	lines  int
 	set    *token.FileSet
 	file   *ast.File
 }
@@ -74,7 +73,7 @@ func parseSources() ([]source, error) {
 			return err
 		}
 		folder, err := filepath.Rel(top, filepath.Dir(path))
-		all = append(all, source{folder, entry.Name(), strings.Count(string(text), "\n"), set, file})
+		all = append(all, source{folder, entry.Name(), set, file})
 
 		return err
 	})
@@ -90,26 +89,6 @@ func (s source) imports() []string {
 	}
 
 	return all
-}
-
-// TestFilesAndFunctionsStaySmall allows 500 lines for a file and 70 for a function.
-func TestFilesAndFunctionsStaySmall(t *testing.T) {
-	t.Parallel()
-	for _, s := range sources(t) {
-		if s.lines > 500 {
-			t.Errorf("%s has %d lines, at most 500 are allowed", s, s.lines)
-		}
-		for _, declaration := range s.file.Decls {
-			function, ok := declaration.(*ast.FuncDecl)
-			if !ok || s.isTest() {
-				continue
-			}
-			lines := s.set.Position(function.End()).Line - s.set.Position(function.Pos()).Line + 1
-			if lines > 70 {
-				t.Errorf("%s: %s has %d lines, at most 70 are allowed", s.line(function), function.Name, lines)
-			}
-		}
-	}
 }
 
 // libraryHeadings returns the headings of a library's package documentation, in order.

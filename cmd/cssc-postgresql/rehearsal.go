@@ -169,7 +169,8 @@ func verdict(err error, messages string) error {
 func fatalCause(messages string) string {
 	reason := ""
 	for _, match := range regexp.MustCompile(`(?m)^(\w{5}) (LOG|CONTEXT|FATAL|PANIC):  (.*)$`).FindAllStringSubmatch(messages, -1) {
-		switch state, level, text := match[1], match[2], match[3]; {
+		state, level, text := match[1], match[2], match[3]
+		switch {
 		case level == "FATAL" || level == "PANIC":
 			return text + reason
 		case state == "00000" || strings.HasPrefix(text, "hostssl record cannot match"): // a rehearsal has no TLS then

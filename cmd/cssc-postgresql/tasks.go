@@ -12,7 +12,7 @@ import (
 // perform gives a time limit only to the tasks that can be repeated without a loss.
 func (s *server) perform(ctx context.Context, task *replica.Action, result *replica.Finished) (err error) {
 	watch := func(ask func(context.Context) error) { result.IsAtWork, err = s.watch(ctx, ask) }
-	switch recordPrimary(task); task.Kind { //nolint:exhaustive // performWithPeer has the others
+	switch recordPrimary(task); task.Kind { //nolint:exhaustive // supervisor.perform does the others in its loop
 	case replica.Inspect:
 		result.Data, err = s.inspect(ctx)
 	case replica.StartPrimary, replica.StartStandby:
@@ -39,16 +39,6 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 		err = s.adoptOwnData(ctx, task)
 	case replica.Maintain:
 		watch(func(ctx context.Context) error { return s.maintain(ctx, task.Nodes) })
-	default:
-		err = s.performWithPeer(ctx, task, result)
-	}
-
-	return err
-}
-
-// performWithPeer performs the tasks that concern the data of another node.
-func (s *server) performWithPeer(ctx context.Context, task *replica.Action, result *replica.Finished) (err error) {
-	switch task.Kind { //nolint:exhaustive // perform has the others
 	case replica.Probe:
 		result.Source, err = s.probe(ctx, task.Node)
 	case replica.Peek:

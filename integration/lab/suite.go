@@ -113,7 +113,7 @@ const (
 )
 
 // debianPackages returns the packages of the extra.
-func (e Extra) debianPackages() []string { //nolint:funlen // it is a table
+func (e Extra) debianPackages() []string {
 	switch e {
 	case WithPolkit:
 		return []string{"polkitd"}

@@ -201,13 +201,6 @@ func readField(r *reader, tag byte, m *election.Message) {
 		m.Summary = r.bytes(uint64(len(r.rest)))
 	case tagFaults:
 		m.Readiness.Faults = uint8(r.positive(maxByte, "an invalid number of faults"))
-	default:
-		readLaterField(r, tag, m)
-	}
-}
-
-func readLaterField(r *reader, tag byte, m *election.Message) {
-	switch tag {
 	case tagFeatures:
 		m.Features = uint8(r.positive(maxByte, "invalid features"))
 	case tagStamp:

@@ -150,16 +150,6 @@ func (p *Plan) set(key, value string) error {
 		p.ClockErrors, err = parseList(value, func(v string) (int64, error) { return strconv.ParseInt(v, 10, 64) })
 	case "boot":
 		p.Boot, err = parseList(value, time.ParseDuration)
-	default:
-		return p.setStorage(key, value)
-	}
-
-	return err
-}
-
-func (p *Plan) setStorage(key, value string) error {
-	var err error
-	switch key {
 	case "release2":
 		p.Release2, err = parseMask(value)
 	case "value":

@@ -169,7 +169,8 @@ func (t *translation) writeNodes() {
 	own := nodes[:len(t.machines)]
 	if len(t.machines) == 1 {
 		if !lead.startsAsMaster && lead.priority <= defaultPriority {
-			nodes[0], nodes[1], own = nodes[1], nodes[0], nodes[1:2]
+			nodes[0], nodes[1] = nodes[1], nodes[0]
+			own = nodes[1:2]
 		}
 		t.Notef(importer.Todo, lead.at("priority"), "one file does not show the other nodes' priorities: check the order of the [[node]] entries")
 	} else {

@@ -121,8 +121,10 @@ func New(options Options) *Agent {
 	}
 	family := &host.Family{}
 	a := &Agent{loop: newLoop(options, "", family)}
-	a.cluster, a.groups = a, &groupRunner{cluster: a, ports: options.Ports.Groups}
-	family.Cluster, family.Forget = a.loop.Host, a.forgetGroups
+	a.cluster = a
+	a.groups = &groupRunner{cluster: a, ports: options.Ports.Groups}
+	family.Cluster = a.loop.Host
+	family.Forget = a.forgetGroups
 
 	return a
 }

@@ -66,9 +66,11 @@ func (l *loop) stepLevels(now levels.Instant, batch []core.Request, unsaved erro
 	responses = make([]core.Response, len(batch))
 	for i := range batch {
 		next := &batch[i]
-		if responses[i].Err = unsaved; unsaved == nil || len(next.Waiters) == 0 {
+		responses[i].Err = unsaved
+		if unsaved == nil || len(next.Waiters) == 0 {
 			result := l.Levels.Step(now, next.Event)
-			responses[i], actions = core.Response{Result: result, Err: result.Err}, append(actions, result.Actions...)
+			responses[i] = core.Response{Result: result, Err: result.Err}
+			actions = append(actions, result.Actions...)
 			l.noteStep(next, result)
 		}
 		for j := range l.Hooks {

@@ -25,7 +25,8 @@ type gossipLink struct {
 // connect opens the connection to the other nodes, and answers their requests until the loop ends. A node that is alone does so only to
 // tell those that it has removed, and serves even if that fails.
 func (l *loop) connect(c config.Config, vote *election.State) error {
-	if l.gossip.peers = (noPeers{}); len(c.Nodes) == 0 || c.ClusterOfOne() && !hasFormerNodes(vote) {
+	l.gossip.peers = (noPeers{})
+	if len(c.Nodes) == 0 || c.ClusterOfOne() && !hasFormerNodes(vote) {
 		return nil
 	}
 	peers, err := l.ports.NewPeers(c)
@@ -67,7 +68,9 @@ func (l *loop) callPeer(ctx context.Context, node levels.NodeID, request []byte)
 
 // publishState publishes the gossip state of this node if it has changed.
 func (l *loop) publishState() {
-	c, view, problem := l.Config(), l.View, l.Role.Reason()
+	c := l.Config()
+	view := l.View
+	problem := l.Role.Reason()
 	state := levels.GossipState{
 		Node: view.Node, State: view.State, Role: view.Role, Term: view.Term, Reached: view.Reached, InitStarted: view.ReachedAny,
 		Qualified: view.Qualified, ConfigHash: c.Hash, Fingerprint: c.Fingerprint, Version: l.Version, Incarnation: l.Incarnation,
@@ -87,12 +90,14 @@ func (l *loop) publishState() {
 
 // sendRoleHolders sends the levels the gossip states of the master and the vice if they have changed.
 func (l *loop) sendRoleHolders() {
-	g, view := &l.gossip, l.View
+	g := &l.gossip
+	view := l.View
 	about := [2]levels.NodeID{view.Master, view.Vice}
 	if g.version == l.Roster.GossipVersion() && about == g.roleHolderIDs {
 		return
 	}
-	g.version, g.roleHolderIDs = l.Roster.GossipVersion(), about
+	g.version = l.Roster.GossipVersion()
+	g.roleHolderIDs = about
 	next := machine.RoleHoldersObserved{}
 	for _, state := range l.GossipStates() {
 		holder := machine.RoleHolder{

@@ -56,7 +56,9 @@ func (r *groupRunner) run(ctx context.Context) error {
 	defer r.running.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	if r.ctx, r.stops = ctx, map[string]context.CancelCauseFunc{}; r.ports != nil {
+	r.ctx = ctx
+	r.stops = map[string]context.CancelCauseFunc{}
+	if r.ports != nil {
 		r.cluster.loop.Add(host.Hooks{
 			Start: func() { r.follow(r.ports.Started()...) }, Follow: func(levels.Instant) { r.follow() },
 			Configured: r.cluster.loop.Family.WakeGroups,
@@ -75,7 +77,8 @@ func (r *groupRunner) updateLast(group *levels.Status) {
 	if r.last.Load() == nil || group == nil {
 		return
 	}
-	next, view := *r.last.Load(), grouping.View(group)
+	next := *r.last.Load()
+	view := grouping.View(group)
 	next.Groups = slices.Clone(next.Groups)
 	at := slices.IndexFunc(next.Groups, func(shown levels.GroupView) bool { return shown.Name == view.Name })
 	if at < 0 {
@@ -91,7 +94,8 @@ func (r *groupRunner) updateLast(group *levels.Status) {
 
 // follow starts the listed groups and the given ones, and ends those that are removed and have stopped their units.
 func (r *groupRunner) follow(started ...string) {
-	family, listed := r.cluster.loop.Family, r.cluster.loop.Config().GroupNames()
+	family := r.cluster.loop.Family
+	listed := r.cluster.loop.Config().GroupNames()
 	for _, name := range slices.Concat(listed, started) {
 		if _, exists := family.Find(name); !exists && r.ctx.Err() == nil {
 			ctx, stop := context.WithCancelCause(r.ctx)
@@ -127,7 +131,8 @@ func (r *groupRunner) keep(ctx context.Context, name string, stop context.Cancel
 		if !slices.Contains(slices.Concat(l.Config().GroupNames(), r.ports.Started()), name) { // it has never run, so nothing must stop
 			stop(errGroupRemoved)
 		}
-		if l.Family.Put(host.Member{Name: name, Err: err}); err != nil {
+		l.Family.Put(host.Member{Name: name, Err: err})
+		if err != nil {
 			async.Sleep(ctx, delay)
 		}
 	}
@@ -143,7 +148,8 @@ func (r *groupRunner) keep(ctx context.Context, name string, stop context.Cancel
 }
 
 func (r *groupRunner) newGroup(name string, options Options) *Agent {
-	a, cluster := &Agent{cluster: r.cluster}, r.cluster.loop
+	a := &Agent{cluster: r.cluster}
+	cluster := r.cluster.loop
 	options.Load = func() (config.Config, error) {
 		if wanted, isListed := cluster.Config().OfGroup(name); isListed {
 			return *wanted, nil

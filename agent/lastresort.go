@@ -16,7 +16,8 @@ import (
 
 // lastResort makes this node the master of each group in which no other master answers. A refusal comes before any change.
 func (a *Agent) lastResort(ctx context.Context, request levels.FailoverRequest) error {
-	status, inquirer := a.cluster.Status(), a.cluster.loop.features.inquiring
+	status := a.cluster.Status()
+	inquirer := a.cluster.loop.features.inquiring
 	if status == nil || !a.loop.Config().Levels.Eligible {
 		return fmt.Errorf("%w: this node is not eligible, or its agent has just started; run the command on another one", levels.ErrRefused)
 	}
@@ -46,7 +47,8 @@ func (a *Agent) lastResort(ctx context.Context, request levels.FailoverRequest) 
 // takeRole repeats its steps, because each can uncover the next obstacle: a fetched state has a lock, and an elected node awaits a holder.
 // The time covers an unlock without a majority, a fetch that fails, and a lease each for the probes, the election and the delay after it.
 func (a *Agent) takeRole(ctx context.Context, request levels.FailoverRequest) error {
-	fencing, hasFounded := a.loop.features.fencing, false
+	fencing := a.loop.features.fencing
+	hasFounded := false
 	for end := time.Now().Add(2*peer.ResponseTimeout + 3*a.loop.Config().Mastership.Lease); ; {
 		unready := a.standAgain(ctx, request)
 		err := fencing.TryLastResort(ctx, &hasFounded)

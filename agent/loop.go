@@ -52,7 +52,9 @@ func (l *loop) recoverPanic(err *error) {
 
 // wait blocks until there is something to do. It returns false if the agent must stop.
 func (l *loop) wait(ctx context.Context) bool {
-	queue, ready, stop := l.Inbox, l.options.BusReady, ctx.Done()
+	queue := l.Inbox
+	ready := l.options.BusReady
+	stop := ctx.Done()
 	if !l.Startup.AcceptsRequests {
 		queue = nil
 	}

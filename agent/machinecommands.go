@@ -81,7 +81,8 @@ func (a *Agent) repairGroups(ctx context.Context, off []string, repair func(*Age
 
 		return err
 	}
-	tryOwn, isOutcast := sync.OnceValue(func() error { return try(a) }), a.loop.Family.Machine.Load().IsOutcast
+	tryOwn := sync.OnceValue(func() error { return try(a) })
+	isOutcast := a.loop.Family.Machine.Load().IsOutcast
 	results := a.inGroups(func(group *Agent) error {
 		if group == a {
 			return tryOwn()

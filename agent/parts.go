@@ -77,7 +77,8 @@ func (l *loop) restartPorts() restart.Ports {
 }
 
 func (l *loop) newCore(log journal.Writer) *core.Core {
-	options, ports := &l.options, &l.ports
+	options := &l.options
+	ports := &l.ports
 	c := &core.Core{
 		Version: options.Version, Incarnation: options.Incarnation, Clock: ports.Clock, LeaseClock: ports.LeaseClock,
 		Journal: log, Problems: problems.New(), OwnAddresses: ports.OwnAddresses,

@@ -22,7 +22,8 @@ func (l *loop) startResync(levels.Instant) {
 	if !l.Resync.Begin() {
 		return
 	}
-	c, known := l.Config(), l.Units.Members
+	c := l.Config()
+	known := l.Units.Members
 	query := &resync.Query{IsFirst: !l.Startup.AcceptsRequests, Tasks: l.Units.Begun, Marker: activeconfig.Marker(c)}
 	query.Expected, query.Observed = l.expected()
 	query.Clients.Units = l.Resync.Clients()
@@ -48,7 +49,8 @@ func (l *loop) startResync(levels.Instant) {
 			}
 		}
 		tasks.WaitFor(ctx, found.emptyTarget)
-		if query.Run(ctx, l.ports.Units, c, limit); query.Err == nil && !resync.SameMembers(query.Members, known) {
+		query.Run(ctx, l.ports.Units, c, limit)
+		if query.Err == nil && !resync.SameMembers(query.Members, known) {
 			found.mustReload, found.recordErr = l.ports.RoleFiles.RecordGenerated()
 		}
 		query.AskGuard(l.ports.RoleFiles)
@@ -109,7 +111,8 @@ func (l *loop) findClients() host.Resync {
 			alive, err = l.ports.Bus.Alive(ctx, clients)
 		}
 	}, Apply: func() {
-		if l.Startup.AcceptsRequests = true; err != nil {
+		l.Startup.AcceptsRequests = true
+		if err != nil {
 			l.Push(machine.BusLost{})
 
 			return
@@ -205,7 +208,9 @@ func sameEnded(ended []levels.Member, shown []levels.MemberView, ignored []strin
 	}
 
 	return len(known) == len(ended) && !slices.ContainsFunc(ended, func(member levels.Member) bool {
-		member.StartedAt, member.HasExitedAtOnce, member.IsUnmet = 0, false, false
+		member.StartedAt = 0
+		member.HasExitedAtOnce = false
+		member.IsUnmet = false
 
 		return !slices.Contains(known, member)
 	})

@@ -25,7 +25,8 @@ func (l *loop) nextStatus() *levels.Status {
 	report.OutageCause = cmp.Or(report.Wait, l.outage)
 	report.Outage = report.OutageCause.Text
 	diagnose.DropSplitEffects(report.Status)
-	report.Diagnosis, report.Guarantee = diagnose.Attention(report.Status), diagnose.GuaranteeOf(report.Status)
+	report.Diagnosis = diagnose.Attention(report.Status)
+	report.Guarantee = diagnose.GuaranteeOf(report.Status)
 	for i := range report.Groups {
 		if problem := grouping.Problem(&report.Groups[i], report.Diagnosis); problem.Text != "" {
 			report.Diagnosis = append(report.Diagnosis, problem)
@@ -37,7 +38,8 @@ func (l *loop) nextStatus() *levels.Status {
 
 // describe collects what the loop and the features show after the last batch. It changes nothing.
 func (l *loop) describe() *host.Report {
-	c, view := l.Config(), l.Levels.View()
+	c := l.Config()
+	view := l.Levels.View()
 	shown := l.Roster.Shown(view)
 	report := &host.Report{Found: l.Problems.Clone(), Status: &levels.Status{
 		View: *view, Version: l.Version, ConfigHash: c.Hash, Headless: view.State == levels.StateUp && view.Master == "",

@@ -125,7 +125,10 @@ func checkSequence(text string, parse func(string) (levels.Sequence, error)) (le
 // parseRegistration reads the arguments of RegisterCallback. method.check has checked their types.
 func parseRegistration(body []any) (levels.Registration, error) {
 	var registration levels.Registration
-	component, sequence, level, given := body[0].(string), body[1].(string), body[2].(int32), body[3].(map[string]dbus.Variant)
+	component := body[0].(string)
+	sequence := body[1].(string)
+	level := body[2].(int32)
+	given := body[3].(map[string]dbus.Variant)
 	position, err := checkPosition(sequence, level)
 	if err != nil {
 		return registration, err
@@ -159,7 +162,8 @@ func parseRegistration(body []any) (levels.Registration, error) {
 // method.check has checked their types.
 func parseOperation(body []any) (machine.OperationRequested, error) {
 	var request machine.OperationRequested
-	text, flags := body[0].(string), body[2].(uint64)
+	text := body[0].(string)
+	flags := body[2].(uint64)
 	kind, err := levels.ParseOperationKind(text)
 	if err != nil {
 		return request, fmt.Errorf("operation %s: %w", quote(text), err)

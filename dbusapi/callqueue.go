@@ -133,12 +133,14 @@ func (q *callQueue) endAuthorizing(p *callerQueue, granted *job, keepsOrder bool
 	defer q.mu.Unlock()
 	p.authorizing--
 	q.authorizing--
-	if q.authorizingOf[p.identity.uid]--; q.authorizingOf[p.identity.uid] == 0 {
+	q.authorizingOf[p.identity.uid]--
+	if q.authorizingOf[p.identity.uid] == 0 {
 		delete(q.authorizingOf, p.identity.uid)
 	}
 	at := len(p.jobs)
 	if keepsOrder {
-		p.isSuspended, at = false, 0
+		p.isSuspended = false
+		at = 0
 	}
 	if granted != nil && p.connection.Err() == nil {
 		q.queued++

@@ -22,7 +22,8 @@ func (s *Server) prepareGetCheckpoint(component string, _ *call) (preparedCall, 
 }
 
 func (s *Server) prepareSetCheckpoint(component string, c *call) (preparedCall, error) {
-	term, data := levels.Term(c.body[1].(uint64)), slices.Clone(c.body[2].([]byte))
+	term := levels.Term(c.body[1].(uint64))
+	data := slices.Clone(c.body[2].([]byte))
 	if err := checkCheckpoint(component, data); err != nil {
 		return preparedCall{}, err
 	}

@@ -149,7 +149,8 @@ func (c *Client) connect(ctx context.Context) (*clientLink, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoBus, err)
 	}
-	link.conn, link.name = conn, conn.Names()[0]
+	link.conn = conn
+	link.name = conn.Names()[0]
 	err = conn.AddMatchSignalContext(connectCtx,
 		dbus.WithMatchSender(driverName), dbus.WithMatchInterface(driverName),
 		dbus.WithMatchMember("NameOwnerChanged"), dbus.WithMatchArg(0, c.busName))
@@ -190,7 +191,8 @@ func (c *Client) maintainLink(ctx context.Context, link *clientLink) {
 	delay := minRetryDelay
 	for {
 		c.mu.Lock()
-		owner, changed := link.owner, c.changed
+		owner := link.owner
+		changed := c.changed
 		c.mu.Unlock()
 		var retry <-chan time.Time
 		if owner != synced && owner != "" {
@@ -199,7 +201,8 @@ func (c *Client) maintainLink(ctx context.Context, link *clientLink) {
 				retry = time.After(delay)
 				delay = min(2*delay, maxRetryDelay)
 			} else {
-				synced, delay = owner, minRetryDelay
+				synced = owner
+				delay = minRetryDelay
 			}
 		}
 		if owner == "" {
@@ -295,7 +298,8 @@ func (l *clientLink) ownerChanged(signal *dbus.Signal) {
 		return
 	}
 	was := l.owner
-	l.owner, l.ownerSequence = owner, signal.Sequence
+	l.owner = owner
+	l.ownerSequence = signal.Sequence
 	if was != "" && was != owner {
 		l.client.publishEvent(Event{Name: EventAgentLost})
 	}

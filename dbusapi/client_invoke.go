@@ -164,7 +164,8 @@ func (c *Client) queueInvocation(link *clientLink, call Invocation) {
 		return
 	}
 	if open, isOpen := c.openInvocations[call.Tag]; isOpen {
-		open.link, open.owner = link, link.owner
+		open.link = link
+		open.owner = link.owner
 
 		return
 	}
@@ -185,7 +186,8 @@ func (c *Client) queueInvocation(link *clientLink, call Invocation) {
 // replaces reports whether a call for k makes an open call for older void. No SequenceCanceled arrives for a promote that has
 // timed out, or was canceled while the bus was down. Its work could otherwise make the component primary after its demote.
 func (k registrationKey) replaces(older registrationKey) bool {
-	was, is := older.position.Sequence, k.position.Sequence
+	was := older.position.Sequence
+	is := k.position.Sequence
 	stops := (was == levels.Init || was == levels.Promote) && (is == levels.Demote || is == levels.Shut)
 	resumes := was == levels.Demote && is == levels.Promote
 
@@ -229,9 +231,11 @@ func (c *Client) takeCanceled(body []any) {
 // ended, or if the bus was restarted. After a restart of the bus the agent invokes the component
 // again.
 func (c *Client) Done(ctx context.Context, tag levels.Tag, failure error) error {
-	status, message := StatusDone, ""
+	status := StatusDone
+	message := ""
 	if failure != nil {
-		status, message = StatusError, failureText(failure.Error())
+		status = StatusError
+		message = failureText(failure.Error())
 	}
 	c.mu.Lock()
 	call := c.openInvocations[tag]

@@ -289,7 +289,9 @@ func (c *Client) ensureRegistered(ctx context.Context, link *clientLink, r *desi
 	}
 	if err == nil {
 		c.mu.Lock()
-		r.link, r.owner, r.path = link, link.owner, path
+		r.link = link
+		r.owner = link.owner
+		r.path = path
 		c.mu.Unlock()
 	}
 

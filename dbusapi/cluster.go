@@ -40,7 +40,8 @@ func (s *Server) prepareKeys(c *call) (preparedCall, error) {
 // parseKeys reads the arguments of Keys. method.check has checked their types.
 func parseKeys(body []any) (levels.KeyRequest, error) {
 	var request levels.KeyRequest
-	name, key := body[0].(string), body[1].(string)
+	name := body[0].(string)
+	key := body[1].(string)
 	verb, err := levels.ParseKeyVerb(name)
 	switch {
 	case err != nil:

@@ -72,7 +72,9 @@ func unpackFile(data []byte) ([]byte, error) {
 }
 
 func (s *Server) prepareJoin(c *call) (preparedCall, error) {
-	address, flags, given := c.body[0].(string), c.body[1].(uint64), c.body[2].(map[string]dbus.Variant)
+	address := c.body[0].(string)
+	flags := c.body[1].(uint64)
+	given := c.body[2].(map[string]dbus.Variant)
 	values, err := decodeOptions(given, []option{{"keyring", "s"}})
 	if err == nil {
 		err = checkText("address", address, MaxMessage)

@@ -255,7 +255,8 @@ func headerTexts(header []byte, order binary.ByteOrder) (texts headerFields) {
 		if position+4 > len(header) || header[position+1] != 1 {
 			return texts
 		}
-		code, letter := dbus.HeaderField(header[position]), header[position+2]
+		code := dbus.HeaderField(header[position])
+		letter := header[position+2]
 		position += 4
 		var size int
 		terminator := 1
@@ -273,7 +274,8 @@ func headerTexts(header []byte, order binary.ByteOrder) (texts headerFields) {
 			size = int(header[position])
 			position++
 		case 'u':
-			size, terminator = 4, 0
+			size = 4
+			terminator = 0
 		default:
 			return texts
 		}

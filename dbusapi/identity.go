@@ -112,11 +112,13 @@ func (s *Server) withGroup(action string, details map[string]string) map[string]
 
 // askPolkit returns an error unless polkit allows the call.
 func (s *session) askPolkit(ctx context.Context, c *call, prepared *preparedCall) error {
-	action, id := cmp.Or(prepared.action, prepared.details["operation"]), fmt.Sprintf("cssc%s-%d", c.sender, c.serial)
+	action := cmp.Or(prepared.action, prepared.details["operation"])
+	id := fmt.Sprintf("cssc%s-%d", c.sender, c.serial)
 	var flags uint32
 	timeout := lookupTimeout
 	if c.interactive() {
-		flags, timeout = polkitInteraction, interactionTimeout
+		flags = polkitInteraction
+		timeout = interactionTimeout
 	}
 	callCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -137,7 +137,8 @@ func infoOf(info levels.Info, cookie uint64, resume bool) map[string]dbus.Varian
 // addPeer adds the subject of a call for node-change to its info.
 func addPeer(info map[string]dbus.Variant, peer levels.PeerChange) {
 	if peer.Node != "" {
-		info["peer"], info["peer-address"] = dbus.MakeVariant(string(peer.Node)), dbus.MakeVariant(peer.Address)
+		info["peer"] = dbus.MakeVariant(string(peer.Node))
+		info["peer-address"] = dbus.MakeVariant(peer.Address)
 		info["peer-event"] = dbus.MakeVariant(string(peer.Event))
 	}
 }

@@ -17,8 +17,10 @@ import (
 // file and the manual.
 func (s *Server) managerMethods() []method {
 	const m = ManagerInterface
-	read, operation := permission{audience: everyUser}, permission{audience: authorizedUsers}
-	service, own := needs(actionRegister), permission{audience: registrants, action: actionRegister}
+	read := permission{audience: everyUser}
+	operation := permission{audience: authorizedUsers}
+	service := needs(actionRegister)
+	own := permission{audience: registrants, action: actionRegister}
 
 	return []method{
 		{m, "RegisterCallback", "ssia{sv}", "o", service, s.prepareRegister},
@@ -116,8 +118,10 @@ func (s *Server) prepareRegister(c *call) (preparedCall, error) {
 					return nil, err
 				}
 			}
-			client.hasRegistered, client.awaitsSubscription = true, false
-			registration.Unit, registration.PID = callerUnit(ctx), client.pid
+			client.hasRegistered = true
+			client.awaitsSubscription = false
+			registration.Unit = callerUnit(ctx)
+			registration.PID = client.pid
 			id, err := s.backend.Register(ctx, registration)
 
 			return result(RegistrationPath(id), err)
@@ -138,7 +142,9 @@ func (s *Server) prepareUnregister(c *call) (preparedCall, error) {
 }
 
 func (s *Server) prepareDone(c *call) (preparedCall, error) {
-	tag, status, message := c.body[0].(uint64), c.body[1].(int32), c.body[2].(string)
+	tag := c.body[0].(uint64)
+	status := c.body[1].(int32)
+	message := c.body[2].(string)
 	if status != StatusDone && status != StatusError {
 		return preparedCall{}, fmt.Errorf("done: %w: status %d, want %d (done) or %d (error)", levels.ErrInvalid, status, StatusDone, StatusError)
 	}

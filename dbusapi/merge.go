@@ -8,7 +8,8 @@ import (
 )
 
 func (s *Server) prepareMerge(c *call) (preparedCall, error) {
-	node, flags := c.body[0].(string), c.body[1].(uint64)
+	node := c.body[0].(string)
+	flags := c.body[1].(uint64)
 	if node == "" {
 		return preparedCall{}, fmt.Errorf("merge: %w: the node is missing", levels.ErrInvalid)
 	}

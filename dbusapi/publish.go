@@ -189,7 +189,8 @@ func noticeSignal(notice machine.Action, status *Status) *dbus.Message {
 		if n.Run == 0 && n.Policy == levels.PolicyInherit {
 			info["after_start"] = dbus.MakeVariant(true)
 		} else {
-			info["policy"], info["run"] = dbus.MakeVariant(n.Policy.String()), dbus.MakeVariant(uint64(n.Run))
+			info["policy"] = dbus.MakeVariant(n.Policy.String())
+			info["run"] = dbus.MakeVariant(uint64(n.Run))
 		}
 		if n.Participant.Kind == levels.KindMember {
 			info["target"] = dbus.MakeVariant(n.Participant.Target.String())

@@ -239,7 +239,10 @@ func (s *session) identify(ctx context.Context, p *callerQueue) error {
 	if err != nil {
 		return fmt.Errorf("%w: %v", errUnidentified, err) //nolint:errorlint // the caller must not match the cause
 	}
-	p.identity.known, p.identity.uid, p.identity.pid, p.identity.unitTries = true, uid, pid, maxUnitTries
+	p.identity.known = true
+	p.identity.uid = uid
+	p.identity.pid = pid
+	p.identity.unitTries = maxUnitTries
 
 	return nil
 }
@@ -264,7 +267,8 @@ func callerUnit(ctx context.Context) string {
 		callCtx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
 		unit, err := ctx.Value(callerKey{}).(caller).session.unitOf(callCtx, id.pid)
-		id.unit, id.unitTries = unit, id.unitTries-1
+		id.unit = unit
+		id.unitTries = id.unitTries - 1
 		if err == nil {
 			id.unitTries = 0
 		}

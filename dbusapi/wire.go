@@ -28,7 +28,9 @@ type messageWriter struct {
 // newMessage begins a message without a body.
 func newMessage(kind dbus.Type, size int) *messageWriter {
 	w := &messageWriter{data: make([]byte, busconn.FixedHeader, size)}
-	w.data[0], w.data[1], w.data[3] = 'l', byte(kind), 1
+	w.data[0] = 'l'
+	w.data[1] = byte(kind)
+	w.data[3] = 1
 
 	return w
 }
@@ -91,7 +93,8 @@ func (w *messageWriter) entry(key, letter string) *messageWriter {
 
 // encodeCallback returns the signal Callback. org.cssc.Agent1(5) describes its arguments.
 func encodeCallback(invoke *machine.Invoke) (encodedMessage, error) {
-	r, info := &invoke.Registration, &invoke.Info
+	r := &invoke.Registration
+	info := &invoke.Info
 	w := newMessage(dbus.TypeSignal, 640)
 	w.field(dbus.FieldPath, "o").text(RootPath)
 	w.field(dbus.FieldInterface, "s").text(ManagerInterface)
@@ -243,8 +246,10 @@ func decodeCallback(message []byte) (call Invocation, sender string, valid bool)
 	}
 	row := invocationRow{Tag: r.uint64()}
 	r.text() // the path of the registration
-	row.Component, row.Sequence = string(r.text()), string(r.text())
-	row.Level, row.Flags = int32(r.uint32()), r.uint64()
+	row.Component = string(r.text())
+	row.Sequence = string(r.text())
+	row.Level = int32(r.uint32())
+	row.Flags = r.uint64()
 	entries, valid := r.info()
 	if !valid {
 		return Invocation{}, "", false

@@ -119,7 +119,8 @@ func (p PackedFaults) Unpack() []Fault {
 	for i := range faults {
 		if 1+i < last {
 			kind, name, _ := strings.Cut(packedText(fields[1+i]), " ")
-			faults[i].Kind, faults[i].Name = FaultKind(kind), name
+			faults[i].Kind = FaultKind(kind)
+			faults[i].Name = name
 		}
 		if at := 1 + len(faults) + i; at < last {
 			faults[i].Text = packedText(fields[at])

@@ -59,7 +59,8 @@ func (p PackedPaths) Paths() []SilentPath {
 		if err != nil {
 			break
 		}
-		paths, text = append(paths, SilentPath{Network: int(text[0] - 'a'), From: from}), rest
+		paths = append(paths, SilentPath{Network: int(text[0] - 'a'), From: from})
+		text = rest
 	}
 
 	return paths

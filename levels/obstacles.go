@@ -30,7 +30,8 @@ func (n *NodeView) TakeoverObstacles() []Problem {
 	}
 	add(!n.Qualified, advise(advice.SuccessorLocked, n.Node))
 	add(n.State != StateUp, NewProblem(ProblemWrongState, fmt.Sprintf("it is %v; wait until it is up", n.State)))
-	differs, kind := "", n.ReportedProblem().Kind
+	differs := ""
+	kind := n.ReportedProblem().Kind
 	if len(n.Differs) > 0 {
 		differs = " (" + strings.Join(n.Differs, ", ") + ")"
 	}

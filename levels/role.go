@@ -186,7 +186,8 @@ func unmarshalEnum[T interface {
 	String() string
 }](into *T, text []byte, parse func(string) (T, error)) error {
 	var zero T
-	if *into = zero; zero.String() == string(text) {
+	*into = zero
+	if zero.String() == string(text) {
 		return nil
 	}
 	value, err := parse(string(text))

@@ -121,7 +121,8 @@ func (o *Options) validate() error {
 }
 
 func (o *Options) validateTable(peers []Peer) error {
-	names, addresses := map[levels.NodeID]bool{}, map[string]levels.NodeID{}
+	names := map[levels.NodeID]bool{}
+	addresses := map[string]levels.NodeID{}
 	for _, peer := range peers {
 		switch {
 		case peer.Name == "" || len(peer.Name) > election.MaxName:
@@ -140,7 +141,8 @@ func (o *Options) validateTable(peers []Peer) error {
 		if other, taken := addresses[address]; taken {
 			return fmt.Errorf("%w: %s and %s have the same address %s", ErrNodeTable, other, peer.Name, address)
 		}
-		names[peer.Name], addresses[address] = true, peer.Name
+		addresses[address] = peer.Name
+		names[peer.Name] = true
 		if err := validateMoreAddresses(peer, addresses); err != nil {
 			return err
 		}
@@ -185,7 +187,8 @@ func splitAddress(text string) (host string, port uint16, err error) {
 	}
 	host, number, err := net.SplitHostPort(text)
 	if err != nil {
-		host, number = text, strconv.Itoa(DefaultPort)
+		host = text
+		number = strconv.Itoa(DefaultPort)
 	}
 	value, err := strconv.ParseUint(number, 10, 16)
 	if err != nil || value == 0 || host == "" || strings.ContainsAny(host, " \t/[]") {

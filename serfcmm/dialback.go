@@ -70,11 +70,13 @@ func (n *Node) dial(s *session, to memberlist.Address, timeout time.Duration) (n
 	var id ticket
 	_, _ = rand.Read(id[:]) // it never fails
 	back := waitingDial{streams: make(chan net.Conn), done: make(chan struct{})}
-	direct, failed := waitingDial{streams: make(chan net.Conn), done: back.done}, make(chan error, 1)
+	direct := waitingDial{streams: make(chan net.Conn), done: back.done}
+	failed := make(chan error, 1)
 	s.dialBacks.waiting.Store(id, back)
 	defer s.dialBacks.waiting.Delete(id)
 	defer close(back.done)
-	deadline, next := time.Now().Add(timeout), time.After(dialBackInterval)
+	deadline := time.Now().Add(timeout)
+	next := time.After(dialBackInterval)
 	_, isNeeded := s.dialBacks.needed.Load(to.Name)
 	if isNeeded {
 		next = time.After(0)
@@ -124,7 +126,8 @@ func (n *Node) dialBack(s *session, datagram []byte) {
 
 		return
 	}
-	head, name := [headSize]byte(datagram), string(datagram[headSize:])
+	head := [headSize]byte(datagram)
+	name := string(datagram[headSize:])
 	address, isKnown := n.table.Load().addressTexts[levels.NodeID(name)]
 	if !isKnown {
 		n.counters.unlisted.Add(1)

@@ -83,7 +83,8 @@ func (n *Node) handleEvent(s *session, event serf.Event) {
 func (n *Node) recordOwners(members []serf.Member) {
 	table := n.table.Load()
 	for i := range members {
-		member, name := &members[i], levels.NodeID(members[i].Name)
+		member := &members[i]
+		name := levels.NodeID(members[i].Name)
 		origin := originOf(member)
 		if member.Status == serf.StatusAlive && origin != (wire.Origin{}) && table.admits(name, member.Addr, member.Port) == nil {
 			n.nameOwners.locate(name, origin)

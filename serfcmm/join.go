@@ -47,7 +47,8 @@ const (
 // successful join brings all members of that node's view. The nodes are chosen at random. Otherwise the
 // first ones of the table, usually those with roles, would serve all others.
 func (n *Node) join(ctx context.Context, s *session) {
-	pause, before := minJoinInterval, 0
+	pause := minJoinInterval
+	before := 0
 	timer := time.NewTimer(n.joinJitter())
 	defer timer.Stop()
 	var settled <-chan time.Time
@@ -76,7 +77,8 @@ func (n *Node) join(ctx context.Context, s *session) {
 		missingNodes := n.missingNodes(s)
 		n.saveAddresses()
 		if len(missingNodes) != before {
-			before, pause = len(missingNodes), minJoinInterval
+			before = len(missingNodes)
+			pause = minJoinInterval
 			timer.Reset(pause + n.joinJitter())
 		}
 		if !due {
@@ -153,7 +155,8 @@ func (n *Node) rejoin(s *session, repeat *rejoinTimer) {
 			break
 		}
 	}
-	if repeat.times--; repeat.times > 0 {
+	repeat.times--
+	if repeat.times > 0 {
 		repeat.pause *= rejoinFactor
 		repeat.timer.Reset(repeat.pause + n.joinJitter())
 	}

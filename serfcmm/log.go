@@ -66,7 +66,9 @@ func (l *serfLog) admit(now time.Time) (pass bool, skipped int) {
 	defer l.mutex.Unlock()
 	if now.Sub(l.begin) > logPeriod {
 		skipped = l.skipped
-		l.begin, l.lines, l.skipped = now, 0, 0
+		l.begin = now
+		l.lines = 0
+		l.skipped = 0
 	}
 	if l.lines == linesPerPeriod {
 		l.skipped++

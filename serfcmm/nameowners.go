@@ -68,7 +68,8 @@ func (n *nameOwners) locate(name levels.NodeID, origin wire.Origin) {
 	case origin == owner.origin:
 		owner.isLocated = true
 	case origin != owner.successor && !slices.Contains(owner.former, origin):
-		owner.successor, owner.isContested = origin, false
+		owner.successor = origin
+		owner.isContested = false
 	}
 }
 
@@ -78,10 +79,12 @@ func (n *nameOwners) claim(name levels.NodeID, origin wire.Origin, now time.Time
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
 	owner := n.of(name)
-	isSuccessor, silence := origin == owner.successor && origin != wire.Origin{}, now.Sub(owner.lastSeen)
+	isSuccessor := origin == owner.successor && origin != wire.Origin{}
+	silence := now.Sub(owner.lastSeen)
 	switch {
 	case origin == owner.origin:
-		owner.lastSeen, owner.isContested = now, true
+		owner.lastSeen = now
+		owner.isContested = true
 	case silence >= ownerTimeout, isSuccessor && (silence >= successorTimeout || !owner.isLocated):
 		former := slices.DeleteFunc(owner.former, func(one wire.Origin) bool { return one == origin })
 		wasLocated := isSuccessor || len(former) < len(owner.former)
@@ -108,7 +111,8 @@ func (n *nameOwners) isCloned(name levels.NodeID, serial uint64, now time.Time) 
 	isOlderAgent := serial+apart < owner.serial
 	owner.serial = serial
 	if isOlderAgent && max(serial, owner.olderSerial)-min(serial, owner.olderSerial) > apart {
-		owner.olderSerial, owner.olderAt = serial, now
+		owner.olderSerial = serial
+		owner.olderAt = now
 	}
 
 	return isOlderAgent && now.Sub(owner.olderAt) >= successorTimeout

@@ -101,7 +101,8 @@ func (w *networks) update(ctx context.Context, t *table) *routes {
 	if before.table == t && errors.Join(before.failures[:]...) == nil {
 		return before
 	}
-	next, own := &routes{table: t}, t.allAddresses(w.self)
+	next := &routes{table: t}
+	own := t.allAddresses(w.self)
 	own[0] = w.address // a new first address needs a new session
 	for _, l := range before.links {
 		if l == nil {
@@ -129,7 +130,8 @@ func (w *networks) update(ctx context.Context, t *table) *routes {
 
 // addPeers adds the nodes that share several networks with this one. Those with the same addresses as before keep their state.
 func (r *routes) addPeers(self levels.NodeID, own [MaxNetworks]netip.AddrPort, before *routes) {
-	r.peers, r.sources = map[string]*peerPaths{}, map[netip.AddrPort]source{}
+	r.peers = map[string]*peerPaths{}
+	r.sources = map[netip.AddrPort]source{}
 	for _, entry := range r.table.peers {
 		shared := r.table.allAddresses(entry.Name)
 		for network := range shared {
@@ -273,7 +275,8 @@ func (w *networks) WriteToAddress(packet []byte, to memberlist.Address) (time.Ti
 	isSent := false
 	for _, network := range peer.networks {
 		_, err := r.links[network].write(packet, peer.at(network))
-		isSent, failure = isSent || err == nil, cmp.Or(failure, err)
+		isSent = isSent || err == nil
+		failure = cmp.Or(failure, err)
 	}
 	if !isSent {
 		return time.Time{}, fmt.Errorf("send on all networks: %w", failure)

@@ -48,7 +48,8 @@ func (w *networks) DialAddressTimeout(to memberlist.Address, timeout time.Durati
 	}
 	if winner.network != order[0] { // the preferred network may work in one direction only
 		w.mutex.Lock()
-		peer.detour, peer.detourUntil = winner.network, time.Now().Add(detourTime)
+		peer.detour = winner.network
+		peer.detourUntil = time.Now().Add(detourTime)
 		w.mutex.Unlock()
 	}
 
@@ -66,7 +67,8 @@ func (l *link) dial(to memberlist.Address, timeout time.Duration) (net.Conn, err
 
 // dial dials on the first of the networks, and on the others when that fails or after fallbackDelay. It returns the first stream.
 func (r *routes) dial(peer *peerPaths, order []int, timeout time.Duration) dialed {
-	results, open := make(chan dialed, len(order)), 0 // it has room for the result of each dial
+	results := make(chan dialed, len(order))
+	open := 0 // it has room for the result of each dial
 	deadline := time.Now().Add(timeout)
 	start := func(count int) {
 		for _, network := range order[:count] {
@@ -75,21 +77,26 @@ func (r *routes) dial(peer *peerPaths, order []int, timeout time.Duration) diale
 				results <- dialed{conn, network, err}
 			}()
 		}
-		order, open = order[count:], open+count
+		order = order[count:]
+		open = open + count
 	}
 	defer func() { go closeLateStreams(results, open) }()
 	fallback := time.NewTimer(fallbackDelay)
 	defer fallback.Stop()
 	var failure error
 	var refused <-chan time.Time
-	for start(1); open > 0; start(len(order)) {
+	start(1)
+	for ; open > 0; start(len(order)) {
 		select {
 		case result := <-results:
-			if open--; result.err == nil {
+			open--
+			if result.err == nil {
 				return result
 			}
-			if failure = cmp.Or(failure, result.err); errors.Is(result.err, syscall.ECONNREFUSED) {
-				failure, refused = result.err, time.After(refusedTimeout)
+			failure = cmp.Or(failure, result.err)
+			if errors.Is(result.err, syscall.ECONNREFUSED) {
+				failure = result.err
+				refused = time.After(refusedTimeout)
 			}
 		case <-fallback.C:
 		case <-refused:
@@ -112,7 +119,8 @@ func closeLateStreams(results <-chan dialed, count int) {
 // on another one unless the receiver closes the stream in time. Requests and responses have numbers, so a copy is dropped.
 // sendMessage returns when the message is written, or after resendDelay.
 func (w *networks) sendMessage(peer *peerPaths, first dialed, message []byte) {
-	written, confirmed := make(chan struct{}), make(chan bool, 1)
+	written := make(chan struct{})
+	confirmed := make(chan bool, 1)
 	go func() { // it ends at the deadline of the stream
 		_, err := first.conn.Write(message)
 		close(written)
@@ -167,7 +175,9 @@ func (c *bufferedConn) Write(data []byte) (int, error) {
 // Read writes the buffer, then reads from the stream.
 func (c *bufferedConn) Read(into []byte) (int, error) {
 	buffer := c.buffer
-	if c.buffer, c.isDirect = nil, true; len(buffer) > 0 {
+	c.buffer = nil
+	c.isDirect = true
+	if len(buffer) > 0 {
 		if _, err := c.Conn.Write(buffer); err != nil {
 			return 0, err
 		}
@@ -179,7 +189,9 @@ func (c *bufferedConn) Read(into []byte) (int, error) {
 // Close sends the buffer, or closes the stream if the buffer is empty.
 func (c *bufferedConn) Close() error {
 	message := c.buffer
-	if c.buffer, c.isDirect = nil, true; len(message) == 0 {
+	c.buffer = nil
+	c.isDirect = true
+	if len(message) == 0 {
 		return c.Conn.Close()
 	}
 	c.send(message)

@@ -33,7 +33,8 @@ func (n *Node) watchNetworks(ctx context.Context, s *session) {
 		var next <-chan time.Time
 		var silent []levels.SilentPath
 		if hasFailure := n.reportLinks(r); hasFailure || len(r.peers) > 0 {
-			next, silent = time.After(watchInterval), n.checkPaths(s, r)
+			next = time.After(watchInterval)
+			silent = n.checkPaths(s, r)
 		}
 		n.setSilentPaths(silent)
 		select {
@@ -50,7 +51,8 @@ func (n *Node) reportLinks(r *routes) (hasFailure bool) {
 	for network, err := range r.failures {
 		text := ""
 		if err != nil {
-			text, hasFailure = fmt.Sprintf("network %d is not used: %v; check that no other program uses the port", network+1, err), true
+			text = fmt.Sprintf("network %d is not used: %v; check that no other program uses the port", network+1, err)
+			hasFailure = true
 		}
 		n.problems.setStanding(fmt.Sprintf("link %d", network), text)
 	}

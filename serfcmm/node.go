@@ -96,9 +96,11 @@ func New(options Options) (*Node, error) {
 	}
 	listenFreely := options.Listen
 	if options.Listen == nil {
-		options.Listen, listenFreely = listen, listenMissing
+		options.Listen = listen
+		listenFreely = listenMissing
 		if port := options.Port; port != nil {
-			options.Listen, listenFreely = port.listenAs(options.Group, listen), port.listenAs(options.Group, listenMissing)
+			options.Listen = port.listenAs(options.Group, listen)
+			listenFreely = port.listenAs(options.Group, listenMissing)
 		}
 	}
 	if options.Resolve == nil {
@@ -117,7 +119,8 @@ func New(options Options) (*Node, error) {
 	}
 	n.problems = newProblems(n.notifyChanged)
 	n.openRequests = newRequestTable(newSessionID)
-	n.heard, n.beacons = newHeardNodes(), newBeacons()
+	n.heard = newHeardNodes()
+	n.beacons = newBeacons()
 	n.log = &serfLog{to: options.Log, undecryptable: n.reportUndecryptable, suspicion: n.pushSuspicion}
 	n.state.Store(&levels.GossipState{Node: options.Self})
 	n.silentPaths.Store(new(levels.PackedPaths))
@@ -222,7 +225,8 @@ func (n *Node) pause(ctx context.Context) bool {
 func (n *Node) serve(ctx context.Context, s *session) (wantsMember bool, left chan struct{}) {
 	cleanup := time.NewTicker(cleanupInterval)
 	defer cleanup.Stop()
-	resolvedAt, delay := time.Now(), firstResolve
+	resolvedAt := time.Now()
+	delay := firstResolve
 	for {
 		select {
 		case <-cleanup.C:
@@ -233,7 +237,8 @@ func (n *Node) serve(ctx context.Context, s *session) (wantsMember bool, left ch
 			}
 			if time.Since(resolvedAt) >= delay {
 				n.refreshTable(ctx)
-				resolvedAt, delay = time.Now(), min(2*delay, resolveEvery)
+				resolvedAt = time.Now()
+				delay = min(2*delay, resolveEvery)
 				s.notifyMembersChanged()
 			}
 		case command := <-n.commands:
@@ -260,7 +265,8 @@ func (n *Node) refreshTable(ctx context.Context) {
 	for {
 		before := n.table.Load()
 		next, problems := n.options.newTable(ctx, before.peers, before.addresses)
-		next.former, next.formerUntil = before.former, before.formerUntil
+		next.former = before.former
+		next.formerUntil = before.formerUntil
 		if !n.table.CompareAndSwap(before, next) {
 			continue // Reconfigure has replaced the table meanwhile
 		}
@@ -304,7 +310,8 @@ func (n *Node) Reconfigure(peers []Peer) error {
 	}
 	former := n.table.Load().addresses
 	next := quickTable(slices.Clone(peers), former)
-	next.former, next.formerUntil = former, time.Now().Add(transientProblemTime)
+	next.former = former
+	next.formerUntil = time.Now().Add(transientProblemTime)
 	n.table.Store(next)
 	for _, peer := range peers { // what is still wrong is reported again
 		n.problems.setStanding("unlisted "+string(peer.Name), "")
@@ -327,7 +334,8 @@ func (n *Node) Changed() <-chan struct{} { return n.changed }
 // PublishState replaces the gossip state of this node. It never blocks. Gossip sends the newest state
 // within a second or two and may skip older ones.
 func (n *Node) PublishState(state levels.GossipState) {
-	state.Node, state.Left = n.options.Self, false
+	state.Node = n.options.Self
+	state.Left = false
 	n.state.Store(&state)
 	async.Wake(n.stateChanged)
 }
@@ -336,7 +344,8 @@ func (n *Node) PublishState(state levels.GossipState) {
 // empty state and is not alive.
 func (n *Node) GossipStates() []levels.GossipState {
 	states := map[levels.NodeID]levels.GossipState{}
-	table, s := n.table.Load(), n.session.Load()
+	table := n.table.Load()
+	s := n.session.Load()
 	if s != nil {
 		members := s.serf.Members()
 		for i := range members {
@@ -352,7 +361,8 @@ func (n *Node) GossipStates() []levels.GossipState {
 	all := make([]levels.GossipState, 0, len(table.peers))
 	for _, peer := range table.peers {
 		state := states[peer.Name]
-		state.Node, state.ResolvedIP = peer.Name, table.resolvedIP(peer)
+		state.Node = peer.Name
+		state.ResolvedIP = table.resolvedIP(peer)
 		all = append(all, state)
 	}
 	n.beacons.complete(all)

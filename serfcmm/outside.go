@@ -167,7 +167,9 @@ func (n *Node) receiveOutside(s *session, conn net.Conn) {
 
 		return
 	}
-	nonce, name, data := text[1:head], text[head+1:head+1+int(text[head])], text[head+1+int(text[head]):]
+	nonce := text[1:head]
+	name := text[head+1 : head+1+int(text[head])]
+	data := text[head+1+int(text[head]):]
 	request := &Request{From: levels.NodeID(name), Data: data, Outside: true, node: n, session: s}
 	request.reply = func(answer []byte) error {
 		defer closeConn()

@@ -29,9 +29,11 @@ func (n *Node) ChangeKeyring(offered keyring.Key, plan func(keys []string, offer
 	}
 
 	return n.editKeyring(s, func(ring keyring.Ring) (keyring.Ring, error) {
-		known, name := ring, ""
+		known := ring
+		name := ""
 		if offered != nil {
-			known, name = append(slices.Clone(ring), offered), offered.String()
+			known = append(slices.Clone(ring), offered)
+			name = offered.String()
 		}
 		var next keyring.Ring
 		for _, fingerprint := range plan(ring.Fingerprints(), name) {

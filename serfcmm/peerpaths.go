@@ -64,7 +64,8 @@ func newPeerPaths(name levels.NodeID, addresses [MaxNetworks]netip.AddrPort) *pe
 	p := &peerPaths{name: name, addresses: addresses}
 	for network, address := range addresses {
 		if address.IsValid() {
-			p.networks, p.texts[network] = append(p.networks, network), address.String()
+			p.networks = append(p.networks, network)
+			p.texts[network] = address.String()
 		}
 	}
 
@@ -78,17 +79,20 @@ func (p *peerPaths) at(network int) memberlist.Address {
 
 // receive records a packet, and reports whether it is not the copy of an earlier one.
 func (p *peerPaths) receive(network int, hash uint64, now time.Time) (isNew bool) {
-	p.paths[network].missed, p.paths[network].arrivals = 0, min(p.paths[network].arrivals+1, minArrivals)
+	p.paths[network].arrivals = min(p.paths[network].arrivals+1, minArrivals)
+	p.paths[network].missed = 0
 	if p.isCopy(network, hash) {
 		return false
 	}
-	p.heardOn, p.heardAt = network, now
+	p.heardOn = network
+	p.heardAt = now
 	for _, other := range p.networks {
 		if way := &p.paths[other]; other != network {
 			if way.missed == 0 {
 				way.firstMissed = now
 			}
-			way.missed, way.lastMissed = way.missed+1, now
+			way.missed = way.missed + 1
+			way.lastMissed = now
 		}
 	}
 
@@ -102,7 +106,8 @@ func (p *peerPaths) isCopy(network int, hash uint64) bool {
 	at := slices.IndexFunc(p.recent[:], func(packet recentPacket) bool { return packet.hash == hash && packet.networks != 0 })
 	switch {
 	case at < 0:
-		at, p.next = p.next, (p.next+1)%recentPackets
+		at = p.next
+		p.next = (p.next + 1) % recentPackets
 	case p.recent[at].networks&bit == 0:
 		p.recent[at].networks |= bit
 
@@ -118,7 +123,8 @@ func (p *peerPaths) judge() {
 	for i := range p.paths {
 		switch way := &p.paths[i]; {
 		case way.missed >= minMissed && way.lastMissed.Sub(way.firstMissed) >= minMissedTime:
-			way.isSilent, way.arrivals = true, 0
+			way.isSilent = true
+			way.arrivals = 0
 		case way.arrivals == minArrivals:
 			way.isSilent = false
 		}

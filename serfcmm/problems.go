@@ -73,7 +73,8 @@ func (p *problems) set(key string, next problem) {
 // prune removes expired problems.
 func (p *problems) prune() {
 	p.mutex.Lock()
-	before, now := len(p.all), time.Now()
+	before := len(p.all)
+	now := time.Now()
 	maps.DeleteFunc(p.all, func(_ string, one problem) bool { return !one.until.IsZero() && now.After(one.until) })
 	changed := len(p.all) != before
 	p.mutex.Unlock()

@@ -61,7 +61,8 @@ func (p *publishPacer) delayAfter(now time.Time, each time.Duration) time.Durati
 // other nodes accept a leave only together with that state.
 func (n *Node) leaveGossip(ctx context.Context, s *session) {
 	state := *n.state.Load()
-	if state.Left = true; !state.State.HasLeft() {
+	state.Left = true
+	if !state.State.HasLeft() {
 		state.State = levels.StateLeaving
 	}
 	var last sync.WaitGroup

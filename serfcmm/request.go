@@ -107,7 +107,8 @@ func (n *Node) sendAsync(s *session, rpc wire.RPC) <-chan error {
 
 // sendStream sends a message to the receiver's address in the node table. It may block for twice streamTimeout.
 func (n *Node) sendStream(s *session, rpc wire.RPC) error {
-	rpc.Origin, rpc.From = n.options.Origin, election.NodeID(n.options.Self)
+	rpc.Origin = n.options.Origin
+	rpc.From = election.NodeID(n.options.Self)
 	address, known := n.table.Load().addresses[levels.NodeID(rpc.To)]
 	if !known {
 		return fmt.Errorf("%w: its address is unknown", ErrUnreached)

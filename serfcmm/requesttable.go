@@ -78,7 +78,8 @@ func (r *requestTable) begin(node levels.NodeID, rpc *wire.RPC) (<-chan wire.RPC
 		return nil, fmt.Errorf("%w on this node", ErrFull)
 	}
 	r.next++
-	rpc.ID, rpc.Session = r.next, r.peerSessions[node]
+	rpc.ID = r.next
+	rpc.Session = r.peerSessions[node]
 	replies := make(chan wire.RPC, requestTries)
 	r.outgoing[rpc.ID] = outgoingRequest{node: node, replies: replies}
 
@@ -118,13 +119,15 @@ func (r *requestTable) accept(request *Request, session uint64) (refusal wire.RP
 	isNew, low := from.isNew(request.id)
 	again := session != from.session
 	if !again && low { // the sender's clock was set back, or the request was delayed
-		*from, again = requester{session: r.random()}, true
+		*from = requester{session: r.random()}
+		again = true
 	}
 	switch {
 	case r.isOpen(request), !again && !isNew:
 		return wire.RPC{}, false
 	case again:
-		refusal.Kind, refusal.Session = wire.RPCRetry, from.session
+		refusal.Kind = wire.RPCRetry
+		refusal.Session = from.session
 
 		return refusal, false
 	}

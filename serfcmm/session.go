@@ -68,7 +68,8 @@ func timingFor(nodes int) gossipTiming {
 		p.exchange /= 2 // memberlist doubles it
 	}
 	if nodes > few {
-		p.gossip, p.push = frequent, false // there is always something new
+		p.gossip = frequent
+		p.push = false // there is always something new
 		p.stateInterval = time.Duration(nodes) * share
 		p.stateDelay = p.stateInterval / 10
 		p.exchange = 6 * time.Second
@@ -153,7 +154,8 @@ func (n *Node) open(ctx context.Context) (*session, error) {
 	receive := func(packet []byte, from netip.AddrPort) { n.receivePacket(s, packet, from) }
 	s.transport = newTransportFilter(s.networks, receive, &n.counters.gossipLost)
 	s.transport.limiter.outside = func(conn net.Conn) { n.receiveOutside(s, conn) }
-	s.transport.limiter.dialedBack, s.dialBacks.slots = s.dialBacks.receive, make(chan struct{}, maxDialBacks)
+	s.transport.limiter.dialedBack = s.dialBacks.receive
+	s.dialBacks.slots = make(chan struct{}, maxDialBacks)
 	s.transport.dial = func(to memberlist.Address, timeout time.Duration) (net.Conn, error) { return n.dial(s, to, timeout) }
 	if s.serf, err = serf.Create(n.serfConfig(s)); err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot start gossip: %w", err), s.transport.Shutdown())
@@ -202,27 +204,35 @@ func (s *session) updateSealer() error {
 
 func (n *Node) serfConfig(s *session) *serf.Config {
 	list := memberlist.DefaultLANConfig()
-	list.BindAddr, list.BindPort = s.address.Addr().String(), int(s.address.Port())
-	list.AdvertiseAddr, list.AdvertisePort = list.BindAddr, list.BindPort
+	list.BindAddr = s.address.Addr().String()
+	list.BindPort = int(s.address.Port())
+	list.AdvertiseAddr = list.BindAddr
+	list.AdvertisePort = list.BindPort
 	list.Keyring = s.ring
 	list.EnableCompression = false // it would cost 0.1 ms for each message and save nothing
 	nodes := len(n.table.Load().peers)
 	timing := timingFor(nodes)
-	list.GossipInterval, list.ProbeInterval, list.ProbeTimeout = timing.gossip, timing.probe, timing.probeTimeout
-	list.TCPTimeout, list.PushPullInterval, list.RetransmitMult = streamTimeout, timing.exchange, timing.retransmitMult(nodes)
+	list.GossipInterval = timing.gossip
+	list.ProbeInterval = timing.probe
+	list.ProbeTimeout = timing.probeTimeout
+	list.TCPTimeout = streamTimeout
+	list.PushPullInterval = timing.exchange
+	list.RetransmitMult = timing.retransmitMult(nodes)
 	if timing.push {
 		s.pushed = timing.copies
 		list.Ping = &pingPauses{node: n, stop: s.transport.stop}
 	}
 	list.DeadNodeReclaimTime = time.Second // the node table decides which address is valid
-	list.LogOutput, list.Logger = nil, n.log.logger()
+	list.LogOutput = nil
+	list.Logger = n.log.logger()
 	s.transport.installFilter = func() {
 		list.Delegate = &messageFilter{
 			Delegate: list.Delegate, onRPC: func(text []byte) { n.receiveRequest(s, text) }, onDialBack: func(text []byte) { n.dialBack(s, text) },
 		}
 	}
 	list.Transport = s.transport
-	list.Alive, list.Merge = (*admission)(n), (*admission)(n)
+	list.Alive = (*admission)(n)
+	list.Merge = (*admission)(n)
 	if n.options.Tune != nil {
 		n.options.Tune(list)
 	}
@@ -230,15 +240,20 @@ func (n *Node) serfConfig(s *session) *serf.Config {
 	config := serf.DefaultConfig()
 	config.NodeName = string(n.options.Self)
 	config.MemberlistConfig = list
-	config.Logger, config.LogOutput = list.Logger, nil
+	config.Logger = list.Logger
+	config.LogOutput = nil
 	config.EventCh = s.events
 	config.EnableNameConflictResolution = false
 	config.DisableCoordinates = true
-	config.BroadcastTimeout, config.LeavePropagateDelay = announceTimeout, leaveTimeout
-	config.UserEventSizeLimit, config.QuerySizeLimit, config.QueryResponseSizeLimit = gossipLimit, gossipLimit, gossipLimit
+	config.BroadcastTimeout = announceTimeout
+	config.LeavePropagateDelay = leaveTimeout
+	config.UserEventSizeLimit = gossipLimit
+	config.QuerySizeLimit = gossipLimit
+	config.QueryResponseSizeLimit = gossipLimit
 	state := *n.state.Load()
 	if tags, err := tagsOf(state, n.options.Origin); err == nil {
-		config.Tags, s.publishedState = tags, state
+		config.Tags = tags
+		s.publishedState = state
 	}
 
 	return config
@@ -252,7 +267,8 @@ type admission Node
 // NotifyAlive rejects a member whose name or address is not in the table.
 func (a *admission) NotifyAlive(member *memberlist.Node) error {
 	n := (*Node)(a)
-	table, name := n.table.Load(), levels.NodeID(member.Name)
+	table := n.table.Load()
+	name := levels.NodeID(member.Name)
 	err := table.admits(name, member.Addr, member.Port)
 	if err == nil && len(member.Meta) > memberlist.MetaMaxSize {
 		err = fmt.Errorf("node %s is rejected: its gossip state has %d bytes", member.Name, len(member.Meta))

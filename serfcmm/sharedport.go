@@ -189,7 +189,8 @@ func (u *portUser) Shutdown() error {
 	u.mu.Lock()
 	delete(u.users, string(u.label))
 	u.mu.Unlock()
-	if close(u.ended); len(u.users) > 0 {
+	close(u.ended)
+	if len(u.users) > 0 {
 		return nil
 	}
 	delete(u.port.sockets, u.address)

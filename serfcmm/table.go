@@ -163,7 +163,8 @@ func quickTable(peers []Peer, last map[levels.NodeID]netip.AddrPort) *table {
 
 func (t *table) put(name levels.NodeID, address netip.AddrPort) {
 	if address.IsValid() {
-		t.addresses[name], t.addressTexts[name] = address, address.String()
+		t.addresses[name] = address
+		t.addressTexts[name] = address.String()
 	}
 }
 

@@ -95,7 +95,8 @@ func tagsOf(state levels.GossipState, origin wire.Origin) (map[string]string, er
 		tags[tagMembership] = membershipTag(state.Membership)
 	}
 	if s := &state.Standing; (s.Answered != 0 || s.Unproven) && roomForFaults(tags) <= minFaultsLength { // their absence causes no move
-		s.Answered, s.Unproven = 0, false
+		s.Answered = 0
+		s.Unproven = false
 		tags[tagStanding] = standingTag(state.Standing)
 	}
 	if state.SilentPaths != "" {
@@ -166,7 +167,8 @@ func stateOf(member *serf.Member) levels.GossipState {
 	}
 	if text := tags[tagLevel]; text != "" {
 		if level, err := levels.ParseLevel(text); err == nil {
-			gossipState.Reached, gossipState.InitStarted = level, true
+			gossipState.Reached = level
+			gossipState.InitStarted = true
 		}
 	}
 
@@ -206,7 +208,9 @@ func readOperation(state *levels.GossipState, text string) {
 	if err != nil || numberErr != nil {
 		return
 	}
-	state.Operation, state.OperationID, state.Step = kind, levels.OperationID(number), step[:min(len(step), levels.MaxGossipStep)]
+	state.Operation = kind
+	state.OperationID = levels.OperationID(number)
+	state.Step = step[:min(len(step), levels.MaxGossipStep)]
 }
 
 // standingTag encodes the number of doubts, a letter for each flag, and the handicaps in hexadecimal, such as "2gu:080100". Failed and

@@ -34,9 +34,12 @@ func (s *System) Activity(ctx context.Context, unit string) (Activity, error) {
 	found, subunits, err := s.readActivity(ctx, unit)
 	for i := 0; i < len(subunits) && found.ActiveState == "active"; i++ {
 		if part, _, _ := s.readActivity(ctx, subunits[i]); (&state{activeState: part.ActiveState}).active() {
-			found.ActiveState, found.Age, found.CPUTime = part.ActiveState, min(found.Age, part.Age), found.CPUTime+part.CPUTime
+			found.ActiveState = part.ActiveState
+			found.Age = min(found.Age, part.Age)
+			found.CPUTime = found.CPUTime + part.CPUTime
 			found.IsOccupied = found.IsOccupied || part.IsOccupied
-			found.StartTime, found.StopTime = max(found.StartTime, part.StartTime), max(found.StopTime, part.StopTime)
+			found.StartTime = max(found.StartTime, part.StartTime)
+			found.StopTime = max(found.StopTime, part.StopTime)
 		}
 	}
 

@@ -40,7 +40,8 @@ func (l Listed) CheckBinds(root string, addresses []Address) []string {
 	if len(addresses) == 0 {
 		return nil
 	}
-	installed, targetsOf := l.Scan(root), map[string][]levels.Target{}
+	installed := l.Scan(root)
+	targetsOf := map[string][]levels.Target{}
 	for _, name := range sortedUnits(installed.Wanted) {
 		if target, _ := parseTarget(name); !target.Momentary() {
 			for _, member := range installed.Wanted[name] {

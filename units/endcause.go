@@ -60,7 +60,9 @@ func (w *endWatch) observe(path dbus.ObjectPath, st *state) {
 	switch {
 	case st.activeState == "deactivating", st.inactive() && st.inactiveEnter > known:
 		if st.job != 0 && st.job != r.ownJob {
-			r.cause, r.run, r.stopJob = endAsked, st.inactiveExit, st.job
+			r.cause = endAsked
+			r.run = st.inactiveExit
+			r.stopJob = st.job
 		}
 	case st.activeState == "active":
 		r.ownJob = 0
@@ -94,7 +96,8 @@ func (w *endWatch) causeOf(st *state) endCause {
 	case max(st.activeExit, st.inactiveExit) <= w.since:
 		return endUnseen
 	default:
-		r.cause, r.run = endUnasked, st.inactiveExit // it outlasts this connection
+		r.cause = endUnasked
+		r.run = st.inactiveExit // it outlasts this connection
 		w.records[path] = r
 
 		return endUnasked

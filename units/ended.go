@@ -52,7 +52,8 @@ func (w *unitWatch) unitChanged(path dbus.ObjectPath, activeState string) bool {
 	if !watched || was == is && !w.isReading {
 		return false
 	}
-	w.states[path], w.current = is, false
+	w.states[path] = is
+	w.current = false
 
 	return !w.isQuiet
 }
@@ -81,7 +82,11 @@ func (w *unitWatch) watch(conn *dbus.Conn, units []string) (ended []levels.Membe
 	if same && w.current {
 		return slices.Clone(w.ended), true
 	}
-	w.conn, w.states, w.current, w.isReading, w.isQuiet = conn, next, true, true, false
+	w.conn = conn
+	w.states = next
+	w.current = true
+	w.isReading = true
+	w.isQuiet = false
 
 	return nil, false
 }
@@ -104,7 +109,8 @@ func (w *unitWatch) store(states map[string]*state, ended []levels.Member) {
 func (w *unitWatch) forget() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.current, w.isReading = false, false
+	w.current = false
+	w.isReading = false
 }
 
 // readAgain ends the last reading after the delay, and then calls changed.
@@ -220,8 +226,10 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 	}
 	var ended []levels.Member
 	for _, unit := range sortedUnits(whole) {
-		st, isRestarting := whole[unit], states[unit].jobType == "restart" || states[unit].jobType == "start"
-		if states[unit] = st; !st.hasEnded() {
+		st := whole[unit]
+		isRestarting := states[unit].jobType == "restart" || states[unit].jobType == "start"
+		states[unit] = st
+		if !st.hasEnded() {
 			if s.survivesKill(ctx, st) {
 				ended = append(ended, levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: reasonSurvives})
 			} else if s.isInterrupted(ctx, unit, st) {
@@ -244,7 +252,8 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 
 // endedMember describes a unit that has ended, with the outcome of classifyEnd.
 func (s *session) endedMember(ctx context.Context, unit string, st *state) levels.Member {
-	properties, cause := s.endProperties(ctx, unit, st), s.ends.causeOf(st)
+	properties := s.endProperties(ctx, unit, st)
+	cause := s.ends.causeOf(st)
 	if cause == endAsked && st.hasExitedWhileActive(properties) && s.isBoundBy(ctx, unit) {
 		cause = endUnasked // its exit stops a bound unit, and systemd passes that job back if it requires that one
 	}
@@ -318,8 +327,10 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant, caus
 	if s.activeState == "failed" {
 		return classifyFailed(s, properties, cause)
 	}
-	result, isService := value[string](properties, "Result"), unitType(unit) == "service"
-	isOneshot, remains := value[string](properties, "Type") == "oneshot", value[bool](properties, "RemainAfterExit")
+	result := value[string](properties, "Result")
+	isService := unitType(unit) == "service"
+	isOneshot := value[string](properties, "Type") == "oneshot"
+	remains := value[bool](properties, "RemainAfterExit")
 	isSkipped := result == "exec-condition" || !s.conditionMet && s.conditionAt > s.activeExit
 	switch {
 	case isSkipped && !isOneshot && len(s.triggeredBy) == 0 && isService: // a start has followed the stop

@@ -16,7 +16,8 @@ const roleEnvironment = "role.env"
 // SetEnvironment replaces the file from which units read their role. It does not write an unchanged file, and never syncs.
 // After an error the file is gone, so that no unit starts with outdated values.
 func (r RoleFiles) SetEnvironment(environment []string) error {
-	path, text := filepath.Join(r.dir(), roleEnvironment), environmentText(environment)
+	path := filepath.Join(r.dir(), roleEnvironment)
+	text := environmentText(environment)
 	if old, err := os.ReadFile(path); err == nil && string(old) == text {
 		return nil
 	}

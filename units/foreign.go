@@ -29,7 +29,8 @@ func (f Foreign) Read(ctx context.Context, units []string) ([]migration.Unit, er
 	}
 	found := make([]migration.Unit, len(units))
 	for i, name := range units {
-		st, file := states[name], ""
+		st := states[name]
+		file := ""
 		if st.loadState == "loaded" { // the property UnitFileState is cached until the next reload
 			if err := s.call(ctx, managerObject(), systemdManager+".GetUnitFileState", name).Store(&file); s.broken(err) {
 				return nil, fmt.Errorf("read %s: %w", name, err)
@@ -103,9 +104,13 @@ func (f Foreign) RepeatHooks(ctx context.Context) error {
 
 // SetEnabled enables or disables a unit so that a power cut does not undo it.
 func (f Foreign) SetEnabled(ctx context.Context, unit string, isEnabled bool) error {
-	verb, method, args := "disable", ".DisableUnitFiles", []any{[]string{unit}, false}
+	verb := "disable"
+	method := ".DisableUnitFiles"
+	args := []any{[]string{unit}, false}
 	if isEnabled {
-		verb, method, args = "enable", ".EnableUnitFiles", append(args, false)
+		verb = "enable"
+		method = ".EnableUnitFiles"
+		args = append(args, false)
 	}
 	if err := f.System.link.call(ctx, managerObject(), systemdManager+method, args...).Err; err != nil {
 		return fmt.Errorf("%s %s: %w", verb, unit, err)

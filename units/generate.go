@@ -259,7 +259,8 @@ func (o *orderBuilder) findings() []Finding {
 func (i *Installed) masterUnits(specs []targetSpec) (targets, members []string) {
 	for _, r := range specs {
 		if target := i.targetUnit(r.target); isMasterTarget(target) {
-			targets, members = append(targets, target), append(members, i.Wanted[target]...)
+			targets = append(targets, target)
+			members = append(members, i.Wanted[target]...)
 		}
 	}
 

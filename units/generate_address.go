@@ -82,7 +82,8 @@ func primaries(all []Address) string {
 // their targets. The keys are paths as in [Generated].
 func GenerateAddresses(addresses []Address) map[string]string {
 	const head = "# Made by cssc-generator from " + names.ConfigFile + ".\n"
-	out, wanted := map[string]string{}, map[string]string{}
+	out := map[string]string{}
+	wanted := map[string]string{}
 	byUnit := map[string][]Address{}
 	for _, a := range addresses {
 		byUnit[a.Unit] = append(byUnit[a.Unit], a)
@@ -94,7 +95,8 @@ func GenerateAddresses(addresses []Address) map[string]string {
 		role := a.Target.Group
 		if a.Fallback {
 			ofMaster := a.Target
-			role, ofMaster.Group = "vice-or-master", levels.RoleMaster.String()
+			role = "vice-or-master"
+			ofMaster.Group = levels.RoleMaster.String()
 			wanted[targetUnitOf(a.Group, ofMaster)] += "Wants=" + a.Unit + "\n"
 		}
 		out[a.Unit+".d/"+addressDropIn] = head + "[Service]\n" + addressVariables(byUnit[a.Unit], role)

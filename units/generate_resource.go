@@ -29,11 +29,14 @@ type Resource struct {
 // before it at the same target. The keys are paths as in [Generated].
 func GenerateResources(resources []Resource) map[string]string {
 	const head = "# Made by cssc-generator from " + names.ConfigFile + ".\n[Unit]\n"
-	out, wanted, last := map[string]string{}, map[string]string{}, map[string]string{}
+	out := map[string]string{}
+	wanted := map[string]string{}
+	last := map[string]string{}
 	for _, r := range resources {
 		target := targetUnitOf(r.Group, r.Target)
 		if before := last[target]; !r.IsIndependent {
-			if last[target] = r.Unit; before != "" {
+			last[target] = r.Unit
+			if before != "" {
 				out[r.Unit+".d/"+resourceDropIn] = head + "Requires=" + before + "\nAfter=" + before + "\n"
 			}
 		}

@@ -66,7 +66,8 @@ func (i *Installed) addGenerated(root string) {
 		case !isLevelTarget(target):
 			i.tree.addSubunit(target, unit)
 		case i.tree.ignoresLink(target, unit):
-			i.ignored[target+".wants/"+unit], i.ignored[target+".requires/"+unit] = unit, unit
+			i.ignored[target+".wants/"+unit] = unit
+			i.ignored[target+".requires/"+unit] = unit
 		case !slices.Contains(i.Wanted[target], unit):
 			i.Wanted[target] = append(i.Wanted[target], unit)
 			slices.Sort(i.Wanted[target])

@@ -70,7 +70,8 @@ func wantedWords(options ...*unit.UnitOption) (words []string) {
 func (i *Installed) Replacements() map[string]string {
 	out := map[string]string{}
 	for _, file := range i.tree.ignoredWants() {
-		name, options := file.target, i.tree.read(file.path)
+		name := file.target
+		options := i.tree.read(file.path)
 		if filepath.Ext(file.path) == ".conf" {
 			name += ".d/" + filepath.Base(file.path)
 		}

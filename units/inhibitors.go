@@ -47,8 +47,11 @@ func (s *System) inhibitors(ctx context.Context, mode string) ([]string, error) 
 func (s *System) KeepInhibitor(inherited *os.File, keep func(lock *os.File)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.keep = &keep; inherited != nil {
-		s.wanted, s.lock, s.isKept = true, inherited, true
+	s.keep = &keep
+	if inherited != nil {
+		s.wanted = true
+		s.lock = inherited
+		s.isKept = true
 	}
 }
 

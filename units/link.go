@@ -135,7 +135,8 @@ func (l *link) watchConnection(ctx context.Context, s *session, log *slog.Logger
 func (l *link) set(s *session, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.current, l.lastErr = s, err
+	l.current = s
+	l.lastErr = err
 	if s != nil {
 		close(l.connected)
 		l.connected = make(chan struct{})
@@ -343,7 +344,8 @@ func (w *watcher) ownerChanged(signal *dbus.Signal) {
 	}
 	w.ends.listenFrom(deaf) // systemd sends no signals during a daemon-reexec
 	w.mu.Lock()
-	w.owner, w.ownerFromSignal = after, true
+	w.owner = after
+	w.ownerFromSignal = true
 	w.mu.Unlock()
 	if after != "" {
 		async.Wake(w.ownerChangedSignal)

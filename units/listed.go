@@ -25,7 +25,9 @@ type Listed serviceunit.List
 // open lists the unit files below root, with the listed units as members of their targets.
 func (l Listed) open(root string, path []string) *tree {
 	t := openTree(root, path)
-	t.group, t.absent, t.owners = l.Group, map[string][]string{}, map[string]string{}
+	t.group = l.Group
+	t.absent = map[string][]string{}
+	t.owners = map[string]string{}
 	for unit, group := range l.Foreign {
 		t.owners[t.canonical(unit)] = group
 	}
@@ -33,8 +35,10 @@ func (l Listed) open(root string, path []string) *tree {
 		t.owners[t.canonical(unit)] = l.Group
 	}
 	for _, entry := range l.Entries {
-		unit, target := t.canonical(entry.Unit), targetUnitOf(l.Group, entry.Target)
-		if t.owners[unit] = l.Group; !l.IsWitness || t.loadState(unit) == "loaded" {
+		unit := t.canonical(entry.Unit)
+		target := targetUnitOf(l.Group, entry.Target)
+		t.owners[unit] = l.Group
+		if !l.IsWitness || t.loadState(unit) == "loaded" {
 			t.listed[target] = lists.AppendNew(t.listed[target], unit)
 		} else {
 			t.absent[target] = lists.AppendNew(t.absent[target], unit)

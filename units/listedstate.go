@@ -44,7 +44,8 @@ func (l Listed) inspect(ctx context.Context, s *session, root string, names []st
 	}
 	t := l.open(root, loadPath())
 	enabled := t.enabledUnits()
-	out, foreign := map[string]serviceunit.State{}, l.foreignUnits(t)
+	out := map[string]serviceunit.State{}
+	foreign := l.foreignUnits(t)
 	for name, st := range states {
 		dependents, err := s.activeDependents(ctx, st)
 		if err != nil {

@@ -211,7 +211,8 @@ func (s *session) groups(ctx context.Context, states map[string]*state) ([]Maste
 	out := make([]MasterMember, len(listed))
 	var withoutMain []*MasterMember
 	for i, name := range listed {
-		p, st := byName[name], states[name]
+		p := byName[name]
+		st := states[name]
 		if p.group == "" && p.slice != "" {
 			p.group = sliceGroup(p.slice) + "/" + escapeGroup(name)
 		}

@@ -103,7 +103,9 @@ func (m *memberCache) contains(unit string) bool { return len(m.groupsOf(unit)) 
 func (m *memberCache) store(v cacheVersion, members map[levels.Target][]string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.members, m.version, m.until = maps.Clone(members), v, time.Now().Add(memberCacheTime)
+	m.members = maps.Clone(members)
+	m.version = v
+	m.until = time.Now().Add(memberCacheTime)
 }
 
 // readTargets reads level targets with what they want. While the cache is valid, the result also has the summaries of

@@ -130,7 +130,8 @@ func (r RoleFiles) unitsWith(dir, dropIn string) (found []string) {
 
 // memberTexts returns the text for each unit. The units of cssc itself need none, because only its targets start them.
 func (r RoleFiles) memberTexts() map[string]string {
-	t, texts := openTree(r.Root, loadPath()), map[string]string{}
+	t := openTree(r.Root, loadPath())
+	texts := map[string]string{}
 	for _, dropIn := range conditionDropIns() {
 		for _, name := range r.unitsWith(normalOutput, dropIn) {
 			switch {

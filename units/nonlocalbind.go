@@ -15,7 +15,8 @@ import (
 // SetNonlocalBind lets programs bind addresses of the family, "ipv4" or "ipv6", that the node does not have, or ends that. It leaves
 // the setting alone if an administrator has enabled it. It may be repeated, also by the next agent.
 func (r RoleFiles) SetNonlocalBind(family string, isAllowed bool) error {
-	setting, marker := nonlocalBindPath(r.Root, family), nonlocalBindMarker(cmp.Or(r.RunDir, names.RunDir), family)
+	setting := nonlocalBindPath(r.Root, family)
+	marker := nonlocalBindMarker(cmp.Or(r.RunDir, names.RunDir), family)
 	change := restoreSetting
 	if isAllowed {
 		change = enableSetting

@@ -47,12 +47,15 @@ func (i *Installed) outsideStarts() []Finding {
 	}
 	var out []Finding
 	for _, service := range sortedUnits(services) {
-		role, command, kind := services[service], i.tree.outsideCommand(service), FindingOutside
+		role := services[service]
+		command := i.tree.outsideCommand(service)
+		kind := FindingOutside
 		mayBeItsSlice := slices.ContainsFunc(slicesOf[role], func(slice string) bool { // a file that cssc does not read may name it
 			return !slices.ContainsFunc(sortedUnits(services), func(other string) bool { return i.tree.usesSlice(other, slice) })
 		})
 		if command == "" || mayBeItsSlice || i.tree.runsCallback(service) {
-			command, kind = cmp.Or(command, i.tree.dockerClient(service)), FindingMaybeOutside
+			command = cmp.Or(command, i.tree.dockerClient(service))
+			kind = FindingMaybeOutside
 		}
 		if command != "" && !slices.ContainsFunc(slicesOf[role], func(slice string) bool { return i.tree.usesSlice(service, slice) }) {
 			out = append(out, Finding{Kind: kind, Unit: service, Text: fmt.Sprintf(

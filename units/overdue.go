@@ -56,7 +56,8 @@ func (d *Driver) killOverdue(ctx context.Context, units []string, overdue time.D
 		}
 		member := levels.Member{Unit: unit, Outcome: s.killIfOverdue(ctx, unit, own, limit)}
 		if s.survivesKill(ctx, own) {
-			member.Outcome, member.IsStuck = levels.OutcomeFailed, true
+			member.Outcome = levels.OutcomeFailed
+			member.IsStuck = true
 		}
 		for name, st := range states {
 			if unitType(name) == "target" || d.memberCache.contains(name) {

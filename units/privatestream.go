@@ -29,7 +29,8 @@ func unusedSignalSize(in *bufio.Reader) int {
 	if err != nil || dbus.Type(head[1]) != dbus.TypeSignal {
 		return 0
 	}
-	body, fields := int(binary.NativeEndian.Uint32(head[4:])), int(binary.NativeEndian.Uint32(head[12:]))
+	body := int(binary.NativeEndian.Uint32(head[4:]))
+	fields := int(binary.NativeEndian.Uint32(head[12:]))
 	head, err = in.Peek(busconn.FixedHeader + (fields+7)&^7)
 	if err != nil || bytes.Contains(head, []byte("JobRemoved")) || bytes.Contains(head, []byte("Reloading")) {
 		return 0

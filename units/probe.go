@@ -34,7 +34,8 @@ func (d *Driver) Probe(ctx context.Context, name string, evict bool) (mayRun boo
 	if err != nil {
 		return false, "", err
 	}
-	own, unit := resourceUnit(name), names.ProbePrefix+name+".service"
+	own := resourceUnit(name)
+	unit := names.ProbePrefix + name + ".service"
 	states, err := s.readSummaries(ctx, []string{own, unit})
 	if err != nil || !states[own].inactive() || states[unit].loadState == "masked" {
 		return false, "", err

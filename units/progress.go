@@ -45,19 +45,22 @@ type progressWatch struct {
 
 // check reads the open units of a task and reports them.
 func (w *progressWatch) check(ctx context.Context, s *session, t *task) {
-	verb, event := t.verb, machine.TaskProgressed{Task: w.id}
+	verb := t.verb
+	event := machine.TaskProgressed{Task: w.id}
 	if verb == "stop" { // it reports all outcomes at its end
 		for _, member := range t.members() {
 			event.Queued = append(event.Queued, member.Unit)
 		}
 	}
-	states, hasOpenMember := s.readSummary(ctx, t.openUnits()), false
+	states := s.readSummary(ctx, t.openUnits())
+	hasOpenMember := false
 	for _, p := range t.parts {
 		st := states[p.unit]
 		if p.finished || p.isTarget || st == nil {
 			continue
 		}
-		switch hasOpenMember = true; {
+		hasOpenMember = true
+		switch {
 		case s.isOverdue(ctx, p, st):
 			event.Overdue = append(event.Overdue, p.unit)
 		case p.terminatedAt == 0 && (st.inactive() || st.active()):
@@ -104,7 +107,8 @@ func (w *progressWatch) read(ctx context.Context, s *session, verb, unit string)
 		timeoutName = "TimeoutStopUSec"
 	}
 	properties := s.typeProperties(ctx, unit, "NotifyAccess", timeoutName, "StatusText")
-	access, usec := value[string](properties, "NotifyAccess"), value[uint64](properties, timeoutName)
+	access := value[string](properties, "NotifyAccess")
+	usec := value[uint64](properties, timeoutName)
 	w.silent[unit] = access == "none" || usec > math.MaxInt64/nanosPerMicro
 	status, hasStatus := properties["StatusText"].Value().(string)
 	if w.silent[unit] || access == "" || usec == 0 || !hasStatus || value[string](properties, "Result") != "success" {

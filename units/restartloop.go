@@ -47,7 +47,9 @@ func (h *restartHistory) observe(st *state) {
 	if h.runTime >= stableRunTime {
 		h.exits = 0
 	}
-	h.exits, h.invocation, h.activeExit = h.exits+1, st.invocation, st.activeExit
+	h.exits = h.exits + 1
+	h.invocation = st.invocation
+	h.activeExit = st.activeExit
 }
 
 // classify returns the outcome of a unit that systemd keeps restarting: failed in a loop, waiting until it is active again, and
@@ -126,9 +128,11 @@ func (w *restartWatch) classify(states map[string]*state, reasons map[string]str
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var members []levels.Member
-	now, next := monotonicNow(), time.Duration(0)
+	now := monotonicNow()
+	next := time.Duration(0)
 	for _, unit := range sortedUnits(states) {
-		st, h := states[unit], w.histories[busPath(unit)]
+		st := states[unit]
+		h := w.histories[busPath(unit)]
 		if h == nil || st.hasEnded() || st.active() && now.since(st.activeEnter) >= stableRunTime {
 			delete(w.histories, busPath(unit))
 

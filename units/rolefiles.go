@@ -160,7 +160,8 @@ func (i *Installed) maskedConditions() []Finding {
 // the members of the roles' targets and what the members start: the unit of a socket, a timer or a
 // path, and subunits. A unit that another level wants is in free instead.
 func (i *Installed) roleUnits() (out map[string][]levels.Role, free map[string]bool) {
-	out, free = map[string][]levels.Role{}, map[string]bool{}
+	out = map[string][]levels.Role{}
+	free = map[string]bool{}
 	for _, unit := range append(sortedUnits(i.Wanted), sortedUnits(i.tree.absent)...) {
 		target, _ := parseTarget(unit)
 		role, err := levels.ParseRole(target.Group)

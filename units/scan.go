@@ -140,14 +140,16 @@ func (i *Installed) read(name string) []string {
 		case "service":
 			after = append(after, "sysinit.target", "basic.target")
 		case "socket", "path":
-			after, i.early = append(after, "sysinit.target"), append(i.early, name)
+			after = append(after, "sysinit.target")
+			i.early = append(i.early, name)
 		case "timer":
 			after = append(after, "sysinit.target")
 		case "target":
 			after = append(after, i.tree.wanted(name)...)
 		}
 	}
-	earlier, later := lists.Map(after, i.tree.canonical), lists.Map(unitsIn(options, "Before"), i.tree.canonical)
+	earlier := lists.Map(after, i.tree.canonical)
+	later := lists.Map(unitsIn(options, "Before"), i.tree.canonical)
 	for _, other := range earlier {
 		i.order(other, name)
 	}
@@ -190,7 +192,8 @@ func searchPath() []string {
 // loadPath is the search path together with the output of generators. Generators themselves must not
 // read it, because it is written at the same time.
 func loadPath() []string {
-	own, generated := searchPath(), generatorPath()
+	own := searchPath()
+	generated := generatorPath()
 
 	return slices.Concat(generated[:1], own[:2], generated[1:2], own[2:], generated[2:])
 }
@@ -286,7 +289,8 @@ func (t *tree) overlay(pattern string, dirs ...string) (paths []string) {
 		files, _ := filepath.Glob(filepath.Join(t.root, dir, pattern)) // the only error is a malformed pattern
 		for _, file := range files {
 			if name := filepath.Base(file); !known[name] {
-				known[name], paths = true, append(paths, file)
+				known[name] = true
+				paths = append(paths, file)
 			}
 		}
 	}

@@ -83,7 +83,8 @@ func (d *Driver) findGroups(ctx context.Context) (hasStarted bool) {
 			continue // the next call of Ended tries again
 		}
 		w.mu.Lock()
-		w.server(unit).group, w.server(unit).hasMain = group, hasMain
+		w.server(unit).group = group
+		w.server(unit).hasMain = hasMain
 		w.mu.Unlock()
 		hasStarted = !hasMain && w.readCommands(ctx, s, unit) || hasStarted
 	}
@@ -101,7 +102,8 @@ func (w *serverWatch) readCommands(ctx context.Context, s *session, unit string)
 	if hasStarted {
 		commands := commandDigest(value[[][]any](found, "ExecStart")) // a file may be slow, so without the lock
 		w.mu.Lock()
-		w.server(unit).commands, w.server(unit).startedAt = commands, startedAt
+		w.server(unit).commands = commands
+		w.server(unit).startedAt = startedAt
 		w.mu.Unlock()
 	}
 
@@ -167,7 +169,9 @@ func (s *server) readProcesses() (isKnown bool) {
 }
 
 func (s *server) look(now time.Duration, all []sockets.Socket) (hasChanged bool) {
-	end, stalled, hasServed := s.End(0, 0), s.stalled, s.hasServed()
+	end := s.End(0, 0)
+	stalled := s.stalled
+	hasServed := s.hasServed()
 	own := lists.Filter(all, func(socket sockets.Socket) bool { return s.group[socket.Group] != "" })
 	s.lookAtQueues(own)
 	switch {
@@ -178,7 +182,8 @@ func (s *server) look(now time.Duration, all []sockets.Socket) (hasChanged bool)
 		s.addresses = lists.Map(own, func(socket sockets.Socket) netip.AddrPort { return socket.Address })
 		s.Listens(now, s.processes)
 	case slices.ContainsFunc(all, func(socket sockets.Socket) bool { return slices.Contains(s.addresses, socket.Address) }):
-		s.Server, s.addresses = listening.Server{}, nil // somebody has started the daemon outside its unit
+		s.Server = listening.Server{}
+		s.addresses = nil // somebody has started the daemon outside its unit
 	case len(s.addresses) > 0 && s.readProcesses():
 		s.Closed(s.processes)
 	}
@@ -187,13 +192,15 @@ func (s *server) look(now time.Duration, all []sockets.Socket) (hasChanged bool)
 }
 
 func (s *server) lookAtQueues(own []sockets.Socket) {
-	lengths, before := map[uint16]int{}, s.queues
+	lengths := map[uint16]int{}
+	before := s.queues
 	for _, socket := range own {
 		if socket.Queued > 0 {
 			lengths[socket.Address.Port()] += int(socket.Queued)
 		}
 	}
-	s.queues, s.stalled = map[uint16]listening.Queue{}, 0
+	s.queues = map[uint16]listening.Queue{}
+	s.stalled = 0
 	for port, length := range lengths {
 		queue, hasWaited := before[port]
 		backlog := listening.Backlog{Length: length}
@@ -202,7 +209,8 @@ func (s *server) lookAtQueues(own []sockets.Socket) {
 			backlog.CPUTime = s.group.CPUTime()
 		}
 		queue.Observe(backlog)
-		if s.queues[port] = queue; queue.IsStalled() {
+		s.queues[port] = queue
+		if queue.IsStalled() {
 			s.stalled = max(s.stalled, port)
 		}
 	}
@@ -211,7 +219,8 @@ func (s *server) lookAtQueues(own []sockets.Socket) {
 // withDeadServers adds the members whose unit is active although its daemon has died. It also knows that a server is no finished script.
 func (d *Driver) withDeadServers(ctx context.Context, s *session, ended []levels.Member, members []string, subunits subunitMap,
 ) ([]levels.Member, error) {
-	w, units := &d.servers, slices.Concat(members, allUnits(subunits))
+	w := &d.servers
+	units := slices.Concat(members, allUnits(subunits))
 	units = lists.Filter(units, func(unit string) bool {
 		return unitType(unit) == "service" && mayHaveSubunits(unit)
 	})
@@ -236,7 +245,8 @@ func (d *Driver) withDeadServers(ctx context.Context, s *session, ended []levels
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.crashed, w.unanswered = nil, nil
+	w.crashed = nil
+	w.unanswered = nil
 	for _, found := range w.all {
 		found.isStarting = false
 	}
@@ -250,7 +260,8 @@ func (d *Driver) withDeadServers(ctx context.Context, s *session, ended []levels
 
 // judge needs the lock. The unit is the member or one of its subunits.
 func (w *serverWatch) judge(ended []levels.Member, member, unit string, st *state, isEmpty bool) []levels.Member {
-	found, age := w.server(unit), monotonicNow().since(st.activeEnter)
+	found := w.server(unit)
+	age := monotonicNow().since(st.activeEnter)
 	port := w.known.Port(unit, found.commands)
 	isUnproven := port != 0 && found.startedAt == st.activeEnter && !found.hasServed()
 	found.isStarting = isUnproven && age < maxScriptTime // later, it has probably been set up to need no port

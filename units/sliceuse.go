@@ -93,9 +93,11 @@ func (w *sliceWatch) judge(uses []serviceunit.SliceUse, states map[string]*state
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	before := w.emptySince
-	w.emptySince, w.isWaiting = map[string]monotonic{}, false
+	w.emptySince = map[string]monotonic{}
+	w.isWaiting = false
 	for i := range uses {
-		use, st := &uses[i], states[uses[i].Unit]
+		use := &uses[i]
+		st := states[uses[i].Unit]
 		use.IsEmpty = isEmpty(use.Slice)
 		switch {
 		case !use.IsEmpty:

@@ -36,7 +36,8 @@ func (w *starting) refuseForSpared(ctx context.Context, s *session) error {
 			continue
 		}
 		if need, isWanted := lists.Find(w.stopped, func(need levels.Member) bool { return slices.Contains(st.wants, need.Unit) }); isWanted {
-			w.only, p.member = open, levels.Member{StoppedNeed: need.Unit, Packages: need.Packages, IsNeedAway: need.IsNeedAway}
+			w.only = open
+			p.member = levels.Member{StoppedNeed: need.Unit, Packages: need.Packages, IsNeedAway: need.IsNeedAway}
 			w.finishPart(p, levels.OutcomeFailed, "its start would start "+need.Unit+", which is stopped")
 		}
 	}

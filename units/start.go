@@ -364,7 +364,8 @@ func (w *starting) finish(ctx context.Context, s *session, p *part, st *state, r
 	}
 	if (outcome == levels.OutcomeDone || outcome == levels.OutcomeAlready) && len(w.subunits[p.unit]) > 0 {
 		if ofSubunits, why := w.startSubunits(ctx, s, p.unit); ofSubunits != levels.OutcomeDone {
-			outcome, reason = ofSubunits, why
+			outcome = ofSubunits
+			reason = why
 		}
 	}
 	if outcome != levels.OutcomeWaiting {

@@ -99,7 +99,8 @@ func (s *startSearch) add(member string, way starter) {
 // follow records each member that the units start, directly or through units that are no members.
 // With at, the units are the members of that target.
 func (s *startSearch) follow(units []string, at *levels.Target) {
-	queue, seen := slices.Clone(units), map[string]bool{}
+	queue := slices.Clone(units)
+	seen := map[string]bool{}
 	for len(queue) > 0 {
 		name := queue[0]
 		queue = queue[1:]

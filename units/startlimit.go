@@ -23,7 +23,8 @@ func (d *Driver) giveBackStartLimits(ctx context.Context, s *session, states map
 	for _, unit := range sortedUnits(states) {
 		stored, _ := d.attempts.Load(unit)
 		last, isKnown := stored.(attempt)
-		st, i := states[unit], slices.IndexFunc(ended, func(member levels.Member) bool { return member.Unit == unit })
+		st := states[unit]
+		i := slices.IndexFunc(ended, func(member levels.Member) bool { return member.Unit == unit })
 		switch {
 		case !isKnown || !st.hasEnded():
 		case last.run != 0 && last.run == st.inactiveExit:

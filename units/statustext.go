@@ -28,7 +28,8 @@ func (w *statusWatch) isWatching(conn *dbus.Conn, path dbus.ObjectPath) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.conn != conn {
-		w.conn, w.texts = conn, map[dbus.ObjectPath]string{}
+		w.conn = conn
+		w.texts = map[dbus.ObjectPath]string{}
 	}
 	_, watched := w.texts[path]
 

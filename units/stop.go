@@ -43,7 +43,8 @@ func (d *Driver) Stop(ctx context.Context, action machine.StopUnits) ([]levels.M
 	}
 	w := d.newTask("stop", target, action.Units)
 	defer d.endTask(w)
-	w.kill, w.progress = action.Kill, d.progressOf(action.Task)
+	w.kill = action.Kill
+	w.progress = d.progressOf(action.Task)
 	stop := stopping{task: w, retainedFor: action.Keep, notKept: action.NotKept, primaries: action.Primaries}
 
 	members, err := d.runAttempts(ctx, w, stop.attempt)
@@ -260,7 +261,8 @@ func (w *stopping) finish(ctx context.Context, s *session, p *part, st *state, r
 	outcome, reason := classifyStop(st, result, why)
 	mustUndo := !w.kill && isMasterTarget(w.target)
 	if st.activeState == "failed" && mustUndo && s.hasFailedToUndo(ctx, p.unit) {
-		outcome, reason = levels.OutcomeFailed, "its stop command failed, so what it has set up may remain; see: journalctl -u "+
+		outcome = levels.OutcomeFailed
+		reason = "its stop command failed, so what it has set up may remain; see: journalctl -u " +
 			shell.Quote(p.unit)
 	}
 	w.finishPart(p, outcome, reason)
@@ -274,7 +276,8 @@ func (w *stopping) handleRemaining(ctx context.Context, s *session, p *part, st 
 	case !known || left == 0:
 		return !known
 	case w.kill || st.activeState == "failed":
-		if p.survived++; !w.kill || p.survived > maxSurvivals { // otherwise wait kills them again
+		p.survived++
+		if !w.kill || p.survived > maxSurvivals { // otherwise wait kills them again
 			w.finishPart(p, levels.OutcomeFailed, fmt.Sprintf("%d processes survive the stop", left))
 		}
 	case p.terminatedAt == 0 && s.call(ctx, managerObject(), systemdManager+".KillUnit", p.unit, "all", int32(syscall.SIGTERM)).Err == nil:

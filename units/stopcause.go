@@ -18,10 +18,13 @@ func isStopped(member *levels.Member) bool {
 // describeStops describes the stops. They include a start that a stop has canceled, which may not even have begun.
 func (d *Driver) describeStops(ctx context.Context, s *session, states map[string]*state, ended []levels.Member) {
 	for i := range ended {
-		member, st := &ended[i], states[ended[i].Unit]
+		member := &ended[i]
+		st := states[ended[i].Unit]
 		switch {
 		case member.Outcome == levels.OutcomeFailed && st.hasEnded() && d.interruptedAt(member.Unit, st) != 0:
-			member.Outcome, member.Reason, member.ScriptTime = levels.OutcomeDone, stoppedOnRequest, 0
+			member.Outcome = levels.OutcomeDone
+			member.Reason = stoppedOnRequest
+			member.ScriptTime = 0
 			d.describeStop(ctx, s, member, st)
 		case isStopped(member):
 			d.describeStop(ctx, s, member, st)
@@ -58,7 +61,8 @@ func (d *Driver) describeNeeds(ctx context.Context, s *session, member *levels.M
 		case st.active() && st.job == 0:
 			member.WasStoppedAlong = member.WasStoppedAlong || !stopped.active() && stoppedAt != 0 && st.activeEnter > stoppedAt
 		case unitType(unit) == "device" || slices.Contains(stopped.bindsTo, unit): // it stops with that one, however that has ended
-			if member.IsNeedAway = true; st.hasEnded() && s.isLost(ctx, unit, st) {
+			member.IsNeedAway = true
+			if st.hasEnded() && s.isLost(ctx, unit, st) {
 				member.LostNeed = unit
 			}
 		case st.job != 0 && st.activeState != "activating", leftAt != 0 && (leftAt > stoppedAt || stoppedAt.since(leftAt) < time.Second):

@@ -44,7 +44,8 @@ func (d *Driver) readSubunits(ctx context.Context, s *session, members []string)
 			}
 			for _, unit := range callValue[[]string](call) {
 				if mayKill(unit) && !slices.Contains(members, unit) && !d.memberCache.contains(unit) && !slices.Contains(found[member], unit) {
-					found[member], next = append(found[member], unit), append(next, step{member, unit})
+					next = append(next, step{member, unit})
+					found[member] = append(found[member], unit)
 					d.subunitFiles.Store(cmp.Or(template(unit), unit), true)
 				}
 			}
@@ -133,7 +134,9 @@ func (s *session) attributeToMembers(ctx context.Context, ended []levels.Member,
 		})
 		if len(causes) > 0 {
 			cause := causes[max(slices.IndexFunc(causes, func(m levels.Member) bool { return m.Outcome == levels.OutcomeFailed }), 0)]
-			cause.Unit, cause.Reason, cause.ScriptTime = member, cause.Unit+": "+cause.Reason, 0
+			cause.Reason = cause.Unit + ": " + cause.Reason
+			cause.Unit = member
+			cause.ScriptTime = 0
 			out = append(out, cause)
 		}
 	}
@@ -148,7 +151,8 @@ func (w *starting) startSubunits(ctx context.Context, s *session, member string)
 	if err != nil {
 		return levels.OutcomeWaiting, ""
 	}
-	outcome, reason := levels.OutcomeDone, ""
+	outcome := levels.OutcomeDone
+	reason := ""
 	for _, unit := range sortedUnits(missing) {
 		switch st := missing[unit]; {
 		case !st.isIdle(), st.inactiveExit >= w.since && s.isRetried(ctx, unit, st):
@@ -163,7 +167,8 @@ func (w *starting) startSubunits(ctx context.Context, s *session, member string)
 
 			return levels.OutcomeWaiting, ""
 		case reason == "":
-			outcome, reason = levels.OutcomeFailed, unit+": "+failedText(startResult{state: st, why: s.failureReason(ctx, unit, st)})
+			outcome = levels.OutcomeFailed
+			reason = unit + ": " + failedText(startResult{state: st, why: s.failureReason(ctx, unit, st)})
 		}
 	}
 

@@ -228,7 +228,8 @@ func (s *System) request(address string) error {
 	old := s.lock
 	if s.wanted {
 		s.setKept(false)
-		s.lock, s.lockStale = lock, false
+		s.lock = lock
+		s.lockStale = false
 	} else {
 		old = lock
 	}
@@ -249,7 +250,8 @@ func (s *System) closeLock(mayStayKept bool) error {
 	s.mu.Lock()
 	s.setKept(s.isKept && mayStayKept)
 	lock := s.lock
-	s.wanted, s.lock = false, nil
+	s.wanted = false
+	s.lock = nil
 	s.mu.Unlock()
 	if lock == nil {
 		return nil
@@ -265,7 +267,8 @@ func (s *System) closeLock(mayStayKept bool) error {
 // old one is kept, because a running logind that has left the bus still honors it.
 func (s *System) renew(ctx context.Context, session *session) error {
 	s.mu.Lock()
-	s.kind, s.lockStale = "", true
+	s.kind = ""
+	s.lockStale = true
 	s.mu.Unlock()
 	if !s.startRetake() {
 		return nil

@@ -140,7 +140,9 @@ func (t *task) openUnits() []string {
 // finishPart sets the outcome of a part and reports it.
 func (t *task) finishPart(p *part, outcome levels.Outcome, reason string) {
 	p.finished = true
-	p.member.Unit, p.member.Outcome, p.member.Reason = p.unit, outcome, reason
+	p.member.Unit = p.unit
+	p.member.Outcome = outcome
+	p.member.Reason = reason
 	if !p.isTarget {
 		t.report(p.member)
 	}

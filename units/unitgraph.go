@@ -47,7 +47,8 @@ func (f Finding) String() string { return string(f.Kind) + ": " + f.Unit + ": " 
 // CheckGraph checks the units installed below root, or those of this system if root is empty. It
 // reports what breaks the order of the levels, sorted by kind and unit.
 func (l Listed) CheckGraph(root string, ranges LevelRanges) []Finding {
-	installed, loaded := l.Scan(root), l.open(root, loadPath())
+	installed := l.Scan(root)
+	loaded := l.open(root, loadPath())
 	out := append(Generate(ranges, installed).Findings, loaded.listedFindings()...)
 	starters := loaded.findStarters()
 	for _, member := range sortedUnits(starters.found) {

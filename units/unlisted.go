@@ -76,7 +76,8 @@ func (i *Installed) unlisted() map[string]string {
 	if i.group == "" {
 		return nil
 	}
-	t, found := i.tree, map[string]string{}
+	t := i.tree
+	found := map[string]string{}
 	for _, link := range i.IgnoredLinks() {
 		folder := filepath.Dir(link)
 		found[i.ignored[link]] = strings.TrimSuffix(folder, filepath.Ext(folder))
@@ -101,7 +102,8 @@ func (i *Installed) owned() []string {
 
 // UnlistedConditions renders what keeps those units from starting in any other way, with keys as in [Generated].
 func (i *Installed) UnlistedConditions() map[string]string {
-	out, unlisted := map[string]string{}, i.unlisted()
+	out := map[string]string{}
+	unlisted := i.unlisted()
 	if len(unlisted) == 0 {
 		return nil
 	}

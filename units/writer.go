@@ -89,7 +89,8 @@ func (s *session) addWriter(ctx context.Context, w *serviceunit.Writer, unit str
 func noteRun(w *serviceunit.Writer, found map[string]dbus.Variant) {
 	switch isActive := !slices.Contains([]string{"inactive", "failed"}, value[string](found, "ActiveState")); {
 	case isActive && !w.IsActive:
-		w.IsActive, w.Started = true, time.Time{}
+		w.IsActive = true
+		w.Started = time.Time{}
 	case !isActive && w.IsActive:
 		return
 	}

@@ -36,7 +36,8 @@ func (b *builder) clusters() []levels.ClusterView {
 		}
 		at := slices.IndexFunc(all, func(c *cluster) bool { return c.id == member.Cluster })
 		if at < 0 {
-			at, all = len(all), append(all, &cluster{id: member.Cluster, ClusterView: levels.ClusterView{HasOtherKey: true}})
+			at = len(all)
+			all = append(all, &cluster{id: member.Cluster, ClusterView: levels.ClusterView{HasOtherKey: true}})
 		}
 		all[at].add(state.Node, member)
 	}
@@ -75,7 +76,8 @@ func compareClusters(a, b *cluster) int {
 
 // describeCluster marks a node of another cluster, and shows the role that it has there.
 func (b *builder) describeCluster(node *levels.NodeView, state *levels.GossipState) {
-	member, own := membership(state), uint32(b.Election.Cluster)
+	member := membership(state)
+	own := uint32(b.Election.Cluster)
 	node.OtherCluster = own != 0 && member.Cluster != 0 && member.Cluster != own
 	if !node.OtherCluster {
 		return
@@ -85,7 +87,8 @@ func (b *builder) describeCluster(node *levels.NodeView, state *levels.GossipSta
 		node.Role = state.Role
 	}
 	if b.Verdict != nil && (member.IsMaster || node.Role == levels.RoleMaster) {
-		node.Role, text = levels.RoleMaster, "master of another cluster"
+		node.Role = levels.RoleMaster
+		text = "master of another cluster"
 	}
 	if member.HasOtherKey {
 		text += ", with a different key"

@@ -10,7 +10,8 @@ import (
 // describeNetworks describes the networks of the nodes that have several. The nodes are those of the table, in its order.
 func (b *builder) describeNetworks(nodes []levels.NodeView) {
 	for i := range b.Config.Nodes {
-		entry, node := &b.Config.Nodes[i], &nodes[i]
+		entry := &b.Config.Nodes[i]
+		node := &nodes[i]
 		if entry.MoreAddresses == (config.MoreAddresses{}) {
 			continue
 		}

@@ -49,17 +49,30 @@ func (b *builder) nodes() []levels.NodeView {
 
 // describeSelf describes this node by its own machine.
 func (b *builder) describeSelf(node *levels.NodeView) {
-	node.State, node.Role, node.Term, node.Qualified = b.Self.State, b.Self.Role, b.Self.Term, b.Self.Qualified
-	node.Reached, node.ReachedAny = b.Self.Reached, b.Self.ReachedAny
-	node.Alive, node.InStep, node.Version, node.ConfigHash = true, true, b.Version, b.Config.Hash
-	node.Barred, node.Trouble, node.TroubleKind = b.Self.Barred != nil, b.Problem.Text, b.Problem.Kind
-	node.Faults, node.Handicap, node.Unproven = b.Self.Faults, b.Self.Recovery.Standing.Handicap, b.Self.Recovery.Standing.Unproven
+	node.State = b.Self.State
+	node.Role = b.Self.Role
+	node.Term = b.Self.Term
+	node.Qualified = b.Self.Qualified
+	node.Reached = b.Self.Reached
+	node.ReachedAny = b.Self.ReachedAny
+	node.Alive = true
+	node.InStep = true
+	node.Version = b.Version
+	node.ConfigHash = b.Config.Hash
+	node.Barred = b.Self.Barred != nil
+	node.Trouble = b.Problem.Text
+	node.TroubleKind = b.Problem.Kind
+	node.Faults = b.Self.Faults
+	node.Handicap = b.Self.Recovery.Standing.Handicap
+	node.Unproven = b.Self.Recovery.Standing.Unproven
 }
 
 // describeUnknown describes another node while this one has left the cluster and receives nothing. The other one is
 // assumed to be healthy, so that it is not reported as down or locked.
 func (b *builder) describeUnknown(node *levels.NodeView) {
-	node.State, node.Qualified, node.InStep = levels.StateUp, true, true
+	node.State = levels.StateUp
+	node.Qualified = true
+	node.InStep = true
 	node.Alive = b.peer(node.Node).Alive
 	node.Why = "unknown, because this node has left the cluster"
 }
@@ -111,7 +124,8 @@ func causeKind(cause election.Cause) levels.ProblemKind {
 
 // setProblem makes a problem the reason that is shown for a node.
 func setProblem(node *levels.NodeView, kind levels.ProblemKind, text string, commands ...string) {
-	node.Why, node.Problem = text, levels.NewProblem(kind, text, commands...).WithNode(node.Node)
+	node.Why = text
+	node.Problem = levels.NewProblem(kind, text, commands...).WithNode(node.Node)
 }
 
 // gossipState returns the node's gossip state, or the zero value. Both lists are in the order of the table, so that
@@ -142,16 +156,27 @@ func (b *builder) peer(id levels.NodeID) election.PeerView {
 // describe describes another node.
 func (b *builder) describe(node *levels.NodeView) {
 	state := b.gossipState(node.Node)
-	node.State, node.Role, node.Term, node.Qualified = state.State, state.Role, state.Term, state.Qualified
-	node.Reached, node.ReachedAny = state.Reached, state.InitStarted
-	node.Alive, node.Version, node.ConfigHash = state.Alive, state.Version, state.ConfigHash
-	node.Trouble, node.TroubleKind, node.Barred = state.Problem, state.ProblemKind, state.InBackoff
-	node.Faults, node.Handicap, node.Unproven = state.Faults.Unpack(), state.Standing.Handicap, state.Standing.Unproven
+	node.State = state.State
+	node.Role = state.Role
+	node.Term = state.Term
+	node.Qualified = state.Qualified
+	node.Reached = state.Reached
+	node.ReachedAny = state.InitStarted
+	node.Alive = state.Alive
+	node.Version = state.Version
+	node.ConfigHash = state.ConfigHash
+	node.Trouble = state.Problem
+	node.TroubleKind = state.ProblemKind
+	node.Barred = state.InBackoff
+	node.Faults = state.Faults.Unpack()
+	node.Handicap = state.Standing.Handicap
+	node.Unproven = state.Standing.Unproven
 	peer := b.peer(node.Node)
 	node.Heard = b.heard(peer)
 	switch {
 	case state.Left && b.isBack(node.Node, peer): // its next gossip state has the details
-		node.State, node.Qualified = levels.StateInitializing, peer.Readiness.Qualified
+		node.State = levels.StateInitializing
+		node.Qualified = peer.Readiness.Qualified
 	case state.Left: // its last messages are from before it left
 		peer.Alive = false
 		node.State = leftState(state.State)
@@ -159,7 +184,8 @@ func (b *builder) describe(node *levels.NodeView) {
 	node.Alive = node.Alive || peer.Alive
 	// A gossip state is preferred: readiness is empty during a shutdown, and a follower's last message may be old.
 	if peer.Alive && isUnseen(&state) {
-		node.Qualified, node.ConfigHash = peer.Readiness.Qualified, peer.Hash
+		node.Qualified = peer.Readiness.Qualified
+		node.ConfigHash = peer.Hash
 	}
 	b.applyVerdict(node, &state)
 	b.assignRole(node)
@@ -197,7 +223,8 @@ func (b *builder) applyVerdict(node *levels.NodeView, state *levels.GossipState)
 		return
 	}
 	id := election.NodeID(node.Node)
-	verdict, isMaster := b.Verdict(node.Node), id == b.Election.Master
+	verdict := b.Verdict(node.Node)
+	isMaster := id == b.Election.Master
 	if isMaster && verdict < liveness.Answering { // a planned restart pauses its renewals
 		verdict = liveness.Answering
 		if b.Election.Progress.Complete {
@@ -208,13 +235,16 @@ func (b *builder) applyVerdict(node *levels.NodeView, state *levels.GossipState)
 	switch {
 	case verdict == liveness.Unknown:
 	case verdict == liveness.Silent:
-		node.Alive, node.Suspect = false, node.Alive
+		node.Suspect = node.Alive
+		node.Alive = false
 	case state.Left && (verdict != liveness.Up || !isLongAgo): // it only keeps voting, or the verdict is from before it left
 	case verdict == liveness.Up && (!state.Alive && node.State != levels.StateShuttingDown || node.State == levels.StateDown):
-		node.Alive, node.State = true, levels.StateUp
+		node.Alive = true
+		node.State = levels.StateUp
 		node.Qualified = node.Qualified || id == b.Election.Vice
 	case !state.Alive && node.State != levels.StateShuttingDown:
-		node.Alive, node.State = true, levels.StateInitializing
+		node.Alive = true
+		node.State = levels.StateInitializing
 	default:
 		node.Alive = true
 	}
@@ -242,11 +272,13 @@ func leftState(reported levels.NodeState) levels.NodeState {
 func (b *builder) assignRole(node *levels.NodeView) {
 	switch election.NodeID(node.Node) {
 	case b.Election.Master:
-		node.Role, node.Term = levels.RoleMaster, levels.Term(b.Election.Term)
+		node.Role = levels.RoleMaster
+		node.Term = levels.Term(b.Election.Term)
 
 		return
 	case b.Election.Vice:
-		node.Role, node.Term = levels.RoleVice, levels.Term(b.Election.Term)
+		node.Role = levels.RoleVice
+		node.Term = levels.Term(b.Election.Term)
 
 		return
 	}
@@ -289,7 +321,9 @@ func (b *builder) explain(nodes []levels.NodeView) {
 		case node.Self && node.State == levels.StateDown:
 			setProblem(node, levels.ProblemNodeLeft, "not in the cluster; to rejoin: "+advice.Start, advice.Start)
 		case showsHold(node):
-			if node.Why, node.Problem = node.Trouble, node.ReportedProblem(); node.Self && problem.Kind == node.Problem.Kind {
+			node.Why = node.Trouble
+			node.Problem = node.ReportedProblem()
+			if node.Self && problem.Kind == node.Problem.Kind {
 				node.Why = why
 			}
 		case node.Self && node.State == levels.StateJoining && b.Election.Master == "" && why != "":
@@ -310,9 +344,11 @@ func (b *builder) explain(nodes []levels.NodeView) {
 			unlock := fmt.Sprintf(advice.Unlock, node.Node)
 			setProblem(node, levels.ProblemLocked, "locked; to unlock: "+unlock, unlock)
 		case node.Self && why != "":
-			node.Why, node.Problem = why, problem.WithNode(node.Node)
+			node.Why = why
+			node.Problem = problem.WithNode(node.Node)
 		default:
-			node.Why, node.Problem = node.Trouble, node.ReportedProblem()
+			node.Why = node.Trouble
+			node.Problem = node.ReportedProblem()
 		}
 	}
 }

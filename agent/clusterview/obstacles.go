@@ -64,7 +64,9 @@ func BriefReason(reason string, step levels.Fault) string {
 // fitReason appends the most informative form of a reason that fits into a gossip state. It omits a cause of which little would be left.
 func fitReason(front, reason string, step levels.Fault) string {
 	const minCauseSize = 24
-	name, why, room := step.Name, step.Text, levels.MaxGossipProblem-len(front)
+	name := step.Name
+	why := step.Text
+	room := levels.MaxGossipProblem - len(front)
 	if short := BriefReason(reason, step); name == "" || len(short) <= room {
 		return front + short
 	}

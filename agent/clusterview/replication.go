@@ -61,7 +61,8 @@ func mergeReports(ofMaster, own levels.ReplicaReport) levels.ReplicaReport {
 	if ofMaster.LagBytes != levels.LagUnknown {
 		own.LagBytes = ofMaster.LagBytes
 	}
-	own.State, own.Obstacle = cmp.Or(own.State, ofMaster.State), cmp.Or(own.Obstacle, ofMaster.Obstacle)
+	own.State = cmp.Or(own.State, ofMaster.State)
+	own.Obstacle = cmp.Or(own.Obstacle, ofMaster.Obstacle)
 
 	return own
 }

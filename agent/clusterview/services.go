@@ -27,20 +27,25 @@ func NameServices(services []levels.ServiceView, c *config.Config, hasViceLease 
 			continue
 		}
 		if address.Shared {
-			addresses, service.Name = append(addresses, *service), ""
+			addresses = append(addresses, *service)
+			service.Name = ""
 			service = &addresses[len(addresses)-1]
 		}
-		service.Kind, service.Name = levels.ServiceAddress, address.IP.String()
+		service.Kind = levels.ServiceAddress
+		service.Name = address.IP.String()
 		if address.Fallback && !hasViceLease && service.State == levels.ServiceRunning {
-			service.State, service.Wanted = levels.ServiceStopped, false // its unit runs, but leaves the address to the other role
+			service.State = levels.ServiceStopped
+			service.Wanted = false // its unit runs, but leaves the address to the other role
 		}
 	}
 	for _, resource := range c.Resources {
-		service, monitor := byUnit[resource.Unit()], byUnit[resource.Monitor()]
+		service := byUnit[resource.Unit()]
+		monitor := byUnit[resource.Monitor()]
 		if service == nil {
 			continue
 		}
-		service.Kind, service.Name = levels.ServiceResource, resource.Name
+		service.Kind = levels.ServiceResource
+		service.Name = resource.Name
 		if monitor != nil {
 			mergeMonitor(service, monitor)
 		}
@@ -109,7 +114,9 @@ func isBlocked(status *levels.Status) bool {
 // mergeMonitor gives a resource the failure of its monitor. The monitor loses its name, unless it was stopped by itself.
 func mergeMonitor(service, monitor *levels.ServiceView) {
 	if monitor.State == levels.ServiceFailed && service.State != levels.ServiceFailed {
-		service.State, service.Reason, service.Optional = monitor.State, monitor.Reason, monitor.Optional
+		service.State = monitor.State
+		service.Reason = monitor.Reason
+		service.Optional = monitor.Optional
 	}
 	if monitor.State != levels.ServiceStopped || service.State != levels.ServiceRunning {
 		monitor.Name = ""

@@ -138,7 +138,8 @@ func (a Address) IsHost() bool { return a.IP.IsSingleIP() }
 
 // address reads one [[address]] entry.
 func (r *reader) address(t *table) {
-	entry, role := Address{}, levels.RoleMaster.String()
+	entry := Address{}
+	role := levels.RoleMaster.String()
 	key, ips := t.addressIPs()
 	entry.Shared = key == "ips"
 	if t.text("interface", &entry.Interface) && !validInterface(entry.Interface) {
@@ -162,7 +163,8 @@ func (r *reader) address(t *table) {
 		}
 		r.serviceAddresses[ip.Addr()] = t.position(key)
 		one := entry
-		if one.IP = ip; ip.Addr().Is6() {
+		one.IP = ip
+		if ip.Addr().Is6() {
 			one.Label = ""
 		}
 		r.config.Addresses = append(r.config.Addresses, one)
@@ -313,10 +315,12 @@ const vendorPart = len("00:00:5e:")
 
 // checkSharing checks the addresses that have a unit or a virtual MAC in common.
 func (r *reader) checkSharing() {
-	counts, macs := map[string]int{}, map[string]Address{}
+	counts := map[string]int{}
+	macs := map[string]Address{}
 	for _, a := range r.config.Addresses {
 		place := r.serviceAddresses[a.IP.Addr()]
-		if counts[a.Unit()]++; counts[a.Unit()] == maxSharedAddresses+1 {
+		counts[a.Unit()]++
+		if counts[a.Unit()] == maxSharedAddresses+1 {
 			r.relation(place, place.Key, "ips lists more than %d addresses for one role and level; give some another level", maxSharedAddresses)
 		}
 		if a.MAC == "" {

@@ -16,7 +16,8 @@ func (t *table) agentTable(key, example string, read func(*table)) {
 		return
 	}
 	t.sub(key, func(t *table) {
-		if t.known = sortedKeys(t.values); len(t.values) > maxParameters {
+		t.known = sortedKeys(t.values)
+		if len(t.values) > maxParameters {
 			t.report(t.source.at(t.path, fmt.Sprintf("%d %s, limit %d", len(t.values), key, maxParameters)))
 		} else {
 			read(t)

@@ -120,7 +120,8 @@ func agreementHash(c *Config) (hash, fingerprint string) {
 func Differences(a, b string) []string {
 	var names []string
 	for i, s := range settings(&Config{}) {
-		from, to := i*fingerprintChars, (i+1)*fingerprintChars
+		from := i * fingerprintChars
+		to := (i + 1) * fingerprintChars
 		if len(a) < to || len(b) < to {
 			break
 		}

@@ -51,7 +51,8 @@ func readAlertAction(t *table, action *alert.Action) {
 	case hasCommand && hasUnit:
 		t.problem("unit", "an alert has either command or unit; remove one")
 	case hasCommand:
-		action.Command, action.User = t.command("command"), "nobody"
+		action.Command = t.command("command")
+		action.User = "nobody"
 	case !hasUnit:
 		t.problem("command", `missing; every [[alert]] needs command or unit, like command = ["/usr/local/bin/notify"]`)
 	}
@@ -71,7 +72,8 @@ func readAlertAction(t *table, action *alert.Action) {
 
 func readAlertFilter(t *table, filter *alert.Filter) {
 	isList := t.texts("events", func(name string) error {
-		if filter.Events = append(filter.Events, name); !slices.Contains(alert.Selectable(), name) {
+		filter.Events = append(filter.Events, name)
+		if !slices.Contains(alert.Selectable(), name) {
 			return fmt.Errorf("unknown event %q; %s", name, didYouMean(name, alert.Selectable()))
 		}
 

@@ -45,7 +45,8 @@ func (r *reader) isSet(key string) bool { return r.places[key] != Problem{} }
 
 // relation reports a combination of settings that is not allowed, at the position of one of them.
 func (r *reader) relation(place Problem, key, format string, args ...any) {
-	place.Key, place.Text = key, fmt.Sprintf(format, args...)
+	place.Key = key
+	place.Text = fmt.Sprintf(format, args...)
 	r.report(place)
 }
 

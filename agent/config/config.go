@@ -80,7 +80,9 @@ func (c Config) WithVoters(before Config, votes func(levels.NodeID) bool) Config
 	c.Nodes = slices.Clone(c.Nodes)
 	for _, node := range before.Nodes {
 		if votes(node.Name) && !slices.ContainsFunc(c.NodesAndWitness(), func(n Node) bool { return n.Name == node.Name }) {
-			node.Eligible, node.Vote, node.Unlisted = false, true, true
+			node.Eligible = false
+			node.Vote = true
+			node.Unlisted = true
 			c.Nodes = append(c.Nodes, node)
 		}
 	}

@@ -134,7 +134,8 @@ func (r *reader) fence(t *table) {
 	case len(r.config.Fences) == maxFences:
 		t.tooMany("node", "more than %d [[fence]] entries", maxFences)
 	default:
-		r.config.Fences, r.fences = append(r.config.Fences, entry), append(r.fences, t.position("node"))
+		r.config.Fences = append(r.config.Fences, entry)
+		r.fences = append(r.fences, t.position("node"))
 	}
 }
 
@@ -242,7 +243,8 @@ func (r *reader) checkTwoNodeFences() {
 
 // checkFenceWindow compares the window with the time until the vice has tried every method.
 func (r *reader) checkFenceWindow(slowest time.Duration) {
-	m, window := r.config.Mastership, &r.config.Fencing.Window
+	m := r.config.Mastership
+	window := &r.config.Fencing.Window
 	promise := max(m.Lease, m.RestartGrace)
 	need := (withClockError(promise+slowest, m.ClockErrorPermille) + m.Lease + time.Second - 1).Truncate(time.Second)
 	switch place, isSet := r.places["fencing.window"]; {

@@ -86,8 +86,11 @@ func (r *reader) ifOwn(read func(*table)) func(*table) {
 			return
 		}
 		c := &r.config
-		services, resources, checks := len(c.Services), len(c.Resources), len(c.Checks)
-		if read(t); text == "" {
+		services := len(c.Services)
+		resources := len(c.Resources)
+		checks := len(c.Checks)
+		read(t)
+		if text == "" {
 			r.ofNode.add(c.Services[services:], c.Resources[resources:], c.Checks[checks:])
 		}
 	}
@@ -192,7 +195,8 @@ func (r *reader) readGroups(paths, texts []string) {
 	for _, entry := range r.groups {
 		own := r.again()
 		r.config.OfNode = r.nodeEntries()
-		own.config.Group, own.config.OfNode.Checks = entry.name, r.config.OfNode.Checks
+		own.config.Group = entry.name
+		own.config.OfNode.Checks = r.config.OfNode.Checks
 		own.read(paths, texts)
 		for _, problem := range own.problems {
 			if problem.Key == "mastership.two_node" { // its position does not show the group
@@ -221,7 +225,8 @@ func (r *reader) readGroups(paths, texts []string) {
 // checkProbeRate warns if the groups of a pair would wait for each other's probes. Each probes four times per lease while the other node
 // is silent, and a third of the rate is left to announcements and the check of the port.
 func (r *reader) checkProbeRate() {
-	c, probes := &r.config, map[netip.Prefix]int{}
+	c := &r.config
+	probes := map[netip.Prefix]int{}
 	if !c.IsAvailable() || len(c.Groups) == 0 || c.ARPRate() == 0 {
 		return
 	}
@@ -241,7 +246,8 @@ func (r *reader) checkProbeRate() {
 
 // checkCheckedUnits refuses the check of a service that another group may run on another node.
 func (r *reader) checkCheckedUnits() {
-	owners, services := r.config.Owners(), r.config.Merged().Services
+	owners := r.config.Owners()
+	services := r.config.Merged().Services
 	for _, c := range r.config.WithGroups() {
 		for _, check := range c.Checks {
 			owner, isListed := owners["service "+check.Unit]
@@ -284,7 +290,8 @@ func (c Config) owned() (all []string) {
 		all = append(all, "service "+service.Unit)
 	}
 	for _, address := range c.Addresses {
-		if all = append(all, "address "+address.IP.Addr().String()); address.MAC != "" {
+		all = append(all, "address "+address.IP.Addr().String())
+		if address.MAC != "" {
 			all = append(all, "the MAC address that ends with "+address.MAC[vendorPart:])
 		}
 	}
@@ -357,9 +364,12 @@ func (c Config) OfGroup(group string) (own *Config, isListed bool) {
 // Merged returns the configuration with the entries of all groups, for what concerns the whole machine.
 func (c Config) Merged() Config {
 	for _, own := range c.Groups {
-		c.Services, c.Addresses = slices.Concat(c.Services, own.Services), slices.Concat(c.Addresses, own.Addresses)
-		c.Resources, c.Checks = slices.Concat(c.Resources, own.Resources), slices.Concat(c.Checks, own.Checks)
-		if c.Hooks = slices.Concat(c.Hooks, own.Hooks); !own.Routing.IsEmpty() {
+		c.Services = slices.Concat(c.Services, own.Services)
+		c.Addresses = slices.Concat(c.Addresses, own.Addresses)
+		c.Resources = slices.Concat(c.Resources, own.Resources)
+		c.Checks = slices.Concat(c.Checks, own.Checks)
+		c.Hooks = slices.Concat(c.Hooks, own.Hooks)
+		if !own.Routing.IsEmpty() {
 			c.Routing = own.Routing
 		}
 	}

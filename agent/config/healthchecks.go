@@ -162,7 +162,11 @@ func (c Config) NodeChecks() []HealthCheck {
 
 func (c Config) portCheck(name string, of Address) HealthCheck {
 	check := defaultCheck(CheckPort)
-	check.Name, check.Target, check.Network, check.ARPRate, check.Rise = name, of.Interface, of.IP, c.ARPRate(), 1
+	check.Name = name
+	check.Target = of.Interface
+	check.Network = of.IP
+	check.ARPRate = c.ARPRate()
+	check.Rise = 1
 	eligible := lists.Count(c.Nodes, func(n Node) bool { return n.Eligible })
 	check.Interval = max(time.Duration(eligible)*portShare, portInterval)
 	check.Ignored = lists.Map(c.Addresses, func(a Address) netip.Addr { return a.IP.Addr() })
@@ -187,7 +191,8 @@ func defaultCheck(kind string) HealthCheck {
 	check := HealthCheck{Kind: kind, Interval: time.Second, Timeout: time.Second, Fall: 2, Rise: 2}
 	switch kind {
 	case CheckLink:
-		check.Fall, check.Rise = 1, 1 // so that a brief loss of the carrier has ended before the master acts on it
+		check.Fall = 1
+		check.Rise = 1 // so that a brief loss of the carrier has ended before the master acts on it
 	case CheckCommand:
 		check.User = "nobody"
 	case CheckStandIn:
@@ -383,10 +388,12 @@ func (t *table) checkUnit(entry *HealthCheck) {
 func (t *table) checkWeight(entry *HealthCheck) {
 	isMinorByDefault := entry.Unit == "" && entry.Kind != CheckLink && entry.Kind != CheckPing
 	isMinor := isMinorByDefault
-	switch t.flag("minor", &isMinor); {
+	t.flag("minor", &isMinor)
+	switch {
 	case isMinor == isMinorByDefault:
 	case isMinor:
-		entry.Weight, entry.SkipsProbes = levels.CheckMinor, entry.Unit != ""
+		entry.Weight = levels.CheckMinor
+		entry.SkipsProbes = entry.Unit != ""
 	default:
 		entry.Weight = levels.CheckMajor
 	}

@@ -34,7 +34,8 @@ type Hook struct {
 
 // hook reads one [[hook]] entry.
 func (r *reader) hook(t *table) {
-	entry, address := Hook{Command: map[string][]string{}, User: "nobody"}, ""
+	entry := Hook{Command: map[string][]string{}, User: "nobody"}
+	address := ""
 	t.require("name", `every [[hook]] needs one, like name = "cloud"`)
 	isNamed := r.name(t, "name", &entry.Name)
 	for _, state := range []string{HookMaster, HookBackup, HookFault, HookStop} {

@@ -116,7 +116,8 @@ func (r *reader) read(paths, texts []string) {
 // again returns a reader with the same options that has read nothing.
 func (r *reader) again() *reader {
 	next := newReader(nil, r.host)
-	next.early, next.convertsNumbers = r.early, r.convertsNumbers
+	next.early = r.early
+	next.convertsNumbers = r.convertsNumbers
 
 	return next
 }
@@ -159,7 +160,8 @@ func readFiles(dir string, main *string) (paths, texts []string, problems []Prob
 	compat := lists.Map(upgrade.CompatFiles(), func(name string) string { return filepath.Join(dir, name) })
 	for _, name := range append(compat, candidates...) {
 		if name == candidates[0] && main != nil {
-			paths, texts = append(paths, name), append(texts, *main)
+			paths = append(paths, name)
+			texts = append(texts, *main)
 
 			continue
 		}
@@ -169,7 +171,8 @@ func readFiles(dir string, main *string) (paths, texts []string, problems []Prob
 		case err != nil:
 			problems = append(problems, Problem{File: name, Text: "cannot be read: " + causeText(err)})
 		default:
-			paths, texts = append(paths, name), append(texts, text)
+			paths = append(paths, name)
+			texts = append(texts, text)
 		}
 	}
 

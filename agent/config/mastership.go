@@ -28,10 +28,12 @@ const (
 // others.
 func (r *reader) mastership(t *table) {
 	m := &r.config.Mastership
-	profile, twoNode := m.Profile, m.TwoNode
+	profile := m.Profile
+	twoNode := m.TwoNode
 	t.choice("profile", []string{"default", "fast", "floor", "wide"}, &profile)
 	if profile != m.Profile {
-		m.Profile, m.Lease = profile, profileLease(profile)
+		m.Profile = profile
+		m.Lease = profileLease(profile)
 		t.recordPlace("profile")
 	}
 	if t.duration("lease", minLease, maxLease, &m.Lease) {
@@ -52,7 +54,8 @@ func (r *reader) mastership(t *table) {
 		t.recordPlace("two_node")
 	}
 	if isOn, isSet := typedValue[bool](t, "require_stopped", "true or false"); isSet {
-		m.RequireStopped, m.TrustsLease = isOn, !isOn
+		m.RequireStopped = isOn
+		m.TrustsLease = !isOn
 	}
 	if t.text("watchdog", &m.Watchdog) && m.Watchdog != "" && !regexp.MustCompile(`^/dev(/\w[\w.:+-]*)+$`).MatchString(m.Watchdog) {
 		t.problem("watchdog", `%.80q is not the path of a device, like "/dev/watchdog0"`, m.Watchdog)
@@ -124,7 +127,8 @@ func (r *reader) checkMastership() {
 
 // deriveRecovery fills in the settings of the recovery that follow from other tables.
 func (r *reader) deriveRecovery() {
-	c, settings := &r.config, &r.config.Levels.Recovery
+	c := &r.config
+	settings := &r.config.Levels.Recovery
 	settings.HasShutdownTimeout = r.isSet("shutdown.timeout")
 	settings.ShutdownTimeout = c.Shutdown.Timeout
 	settings.Listed = nil
@@ -146,7 +150,9 @@ func (r *reader) deriveRecovery() {
 		}
 		settings.Listed[service.Target] = append(settings.Listed[service.Target], service.Unit)
 	}
-	settings.MoveLimit, settings.MoveWindow, settings.Checks = c.Mastership.FlapLimit, c.Mastership.FlapWindow, nil
+	settings.MoveLimit = c.Mastership.FlapLimit
+	settings.MoveWindow = c.Mastership.FlapWindow
+	settings.Checks = nil
 	for _, check := range slices.Concat(c.Checks, c.OfNode.Checks) {
 		timing := recovery.CheckTiming{RiseLag: check.Interval + check.Timeout, HasStartPeriod: r.isSet("start_period of " + check.Name)}
 		timing.PassesOnOne = check.PassesOnOne

@@ -98,7 +98,8 @@ func (r *reader) checkNetworks(nodes []Node) {
 	for i := range len(MoreAddresses{}) {
 		members := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return n.MoreAddresses[i] == "" })
 		for _, node := range members {
-			address, first := node.MoreAddresses[i], members[0].MoreAddresses[i]
+			address := node.MoreAddresses[i]
+			first := members[0].MoreAddresses[i]
 			if other, taken := owners[address]; taken {
 				r.relation(r.nodes[node.Name], MoreAddressesKey,
 					"%s of node %q is already an address of node %q; each address may be listed once", address, node.Name, other.Name)

@@ -47,7 +47,8 @@ func (r *reader) node(t *table) {
 // hostPort returns the normal form host:port of an address, so that two spellings are equal. The
 // port is filled in, names are lower case, and IP addresses have Go's format.
 func hostPort(text string) (string, error) {
-	host, port := strings.TrimSuffix(strings.TrimPrefix(text, "["), "]"), strconv.Itoa(DefaultPort)
+	host := strings.TrimSuffix(strings.TrimPrefix(text, "["), "]")
+	port := strconv.Itoa(DefaultPort)
 	if _, err := netip.ParseAddr(host); err != nil && strings.Contains(text, ":") {
 		if host, port, err = net.SplitHostPort(text); err != nil {
 			return "", errors.New("it contains a colon but is neither host:port nor an IPv6 address")

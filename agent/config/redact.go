@@ -89,7 +89,8 @@ func RedactFile(text string) string {
 
 // redactLines keeps only table headers and the first key of each line.
 func redactLines(text string) string {
-	header, key := regexp.MustCompile(`^\s*(\[+[a-z.]+]+)?\s*$`), regexp.MustCompile(`^\s*[\w.-]+\s+=\s*`)
+	header := regexp.MustCompile(`^\s*(\[+[a-z.]+]+)?\s*$`)
+	key := regexp.MustCompile(`^\s*[\w.-]+\s+=\s*`)
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
 		if !header.MatchString(line) {

@@ -47,7 +47,8 @@ func readRouting[T comparable](t *table, key string, parse func(string) (T, erro
 		case len(entries) == maxRoutes:
 			return fmt.Errorf("more than %d; run a routing daemon as a service instead", maxRoutes)
 		}
-		texts, entries = append(texts, text), append(entries, entry)
+		texts = append(texts, text)
+		entries = append(entries, entry)
 
 		return nil
 	})

@@ -43,7 +43,8 @@ func (r Resource) WithSecrets() (Resource, error) {
 		}
 	}
 	maps.Copy(secrets, r.Parameters)
-	r.Parameters, r.SecretNames = secrets, names
+	r.Parameters = secrets
+	r.SecretNames = names
 
 	return r, nil
 }
@@ -122,7 +123,8 @@ func parseSecrets(data []byte) (map[string]string, error) {
 	if len(values) == 0 || len(values) > maxParameters {
 		return nil, fmt.Errorf("it has %d parameters; want 1 to %d lines of the form name = 'value'", len(values), maxParameters)
 	}
-	secrets, places := map[string]string{}, tomltext.Scan(text).Places
+	secrets := map[string]string{}
+	places := tomltext.Scan(text).Places
 	for _, name := range sortedKeys(values) {
 		value, isText := values[name].(string)
 		if !isText {

@@ -152,7 +152,8 @@ func (r *reader) sequence(t *table, sequence levels.Sequence) {
 			level, err := levels.ParseLevel(key)
 			if err != nil {
 				t.known = append(t.known, key)
-				if unknown++; unknown <= maxUnknownKeys {
+				unknown++
+				if unknown <= maxUnknownKeys {
 					t.problem(key, "no such level; want a number in 0…%d or last", levels.MaxLevel)
 				}
 

@@ -45,11 +45,13 @@ func (r *reader) security(t *table) {
 	given := t.texts("remote_operations", func(text string) error {
 		names := append(remoteRequests(), RemoteApply)
 		for _, kind := range operations() {
-			if names = append(names, kind.String()); kind.String() == text {
+			names = append(names, kind.String())
+			if kind.String() == text {
 				kinds = append(kinds, kind)
 			}
 		}
-		if listed = append(listed, text); !slices.Contains(names, text) {
+		listed = append(listed, text)
+		if !slices.Contains(names, text) {
 			return fmt.Errorf("unknown operation %q; %s", text, didYouMean(text, names))
 		}
 
@@ -58,7 +60,9 @@ func (r *reader) security(t *table) {
 	if !given {
 		return
 	}
-	security.RemoteOperations, security.RemoteApply, security.RemoteRequests = kinds, slices.Contains(listed, RemoteApply), map[string]bool{}
+	security.RemoteOperations = kinds
+	security.RemoteApply = slices.Contains(listed, RemoteApply)
+	security.RemoteRequests = map[string]bool{}
 	for _, name := range remoteRequests() {
 		security.RemoteRequests[name] = slices.Contains(listed, name)
 	}

@@ -96,7 +96,8 @@ func ServicesOf(services []Service, unit string) []Service {
 // ChangedServices returns the units that are added, removed, stopped or started, or get another role or level, sorted.
 func ChangedServices(now, next []Service) []string {
 	withoutData := func(s Service) Service { return Service{Unit: s.Unit, Target: s.Target, Stopped: s.Stopped} }
-	now, next = lists.Map(now, withoutData), lists.Map(next, withoutData)
+	now = lists.Map(now, withoutData)
+	next = lists.Map(next, withoutData)
 	units := lists.FilterMap(slices.Concat(now, next), func(s Service) (string, bool) {
 		return s.Unit, !slices.Contains(now, s) || !slices.Contains(next, s)
 	})
@@ -198,7 +199,8 @@ func ServiceUnit(text string) (string, error) {
 
 // service reads one [[service]] entry.
 func (r *reader) service(t *table) {
-	entry, text := Service{}, ""
+	entry := Service{}
+	text := ""
 	t.require("unit", `every [[service]] needs one, like unit = "nginx.service"`)
 	if t.text("unit", &text) {
 		var err error
@@ -207,7 +209,8 @@ func (r *reader) service(t *table) {
 	}
 	t.flag("stopped", &entry.Stopped)
 	t.choice("data", DataKinds(), &entry.Data)
-	if entry.Target = t.serviceTarget(); entry.Unit == "" {
+	entry.Target = t.serviceTarget()
+	if entry.Unit == "" {
 		return
 	}
 	twin := slices.IndexFunc(r.config.Services, func(other Service) bool {
@@ -250,7 +253,8 @@ func (r *reader) checkServices() {
 	for _, s := range r.config.Services {
 		r.checkLevel(r.services[s], s.Target)
 		if i := slices.IndexFunc(r.config.Services, s.mayStoreFor); s.Stopped && i >= 0 {
-			place, user := r.services[s], r.config.Services[i].Unit
+			place := r.services[s]
+			user := r.config.Services[i].Unit
 			r.relation(place, place.Key, "%s cannot be stopped while %s runs, which would then write below the mount point; "+
 				"stop the services before the mount, and start them after it", s.Unit, user)
 		}
@@ -260,9 +264,11 @@ func (r *reader) checkServices() {
 // checkLevel checks that a sequence reaches the target of a service, a resource or an address.
 func (r *reader) checkLevel(place Problem, target levels.Target) {
 	sequences := &r.config.Levels.Sequences
-	top, which := sequences[levels.Init].LevelRange.Top, "the sequence init has"
+	top := sequences[levels.Init].LevelRange.Top
+	which := "the sequence init has"
 	if target.Group != levels.Init.String() {
-		top, which = max(top, sequences[levels.Promote].LevelRange.Top), "the sequences init and promote have"
+		top = max(top, sequences[levels.Promote].LevelRange.Top)
+		which = "the sequences init and promote have"
 	}
 	if level := target.Level; !target.Plain && level != levels.Last && level > top {
 		r.relation(place, place.Key, "level %s does not exist, %s levels = %d", level, which, top)

@@ -19,7 +19,8 @@ func SharedDigest(text string) string {
 		isOneLine := func(s tomltext.Span) bool { return !strings.Contains(shared[s.Start:s.End], "\n") }
 		multiline = slices.DeleteFunc(tomltext.Scan(shared).Values, isOneLine)
 	}
-	sum, offset := sha256.New(), 0
+	sum := sha256.New()
+	offset := 0
 	for line := range strings.SplitSeq(shared, "\n") {
 		hasLine := func(s tomltext.Span) bool { return s.Start < offset && offset < s.End }
 		if strings.TrimSpace(line) != "" || slices.ContainsFunc(multiline, hasLine) {

@@ -10,10 +10,12 @@ import (
 
 // Closest returns the candidate that is most similar to a mistyped name, or "".
 func Closest(name string, candidates []string) string {
-	best, bestDistance := "", max(2, len(name)/3)+1
+	best := ""
+	bestDistance := max(2, len(name)/3) + 1
 	for _, candidate := range candidates {
 		if d := plaintext.Distance(strings.ToLower(name), candidate); d < bestDistance {
-			best, bestDistance = candidate, d
+			best = candidate
+			bestDistance = d
 		}
 	}
 
@@ -40,7 +42,8 @@ func (r *reader) tablesWith(key string) (headers []string) {
 	root.reader.root(root)
 	for _, header := range slices.Backward(slices.Sorted(maps.Keys(root.children))) {
 		empty := &table{source: root.source, reader: root.reader}
-		if root.children[header](empty); slices.Contains(empty.known, key) {
+		root.children[header](empty)
+		if slices.Contains(empty.known, key) {
 			headers = append(headers, header)
 		}
 	}

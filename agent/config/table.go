@@ -46,7 +46,8 @@ func (s *source) at(key, text string) Problem {
 		}
 		path = path[:max(0, strings.LastIndexAny(path, ".["))]
 	}
-	problem.Line, problem.Column = 1, 1
+	problem.Line = 1
+	problem.Column = 1
 
 	return problem
 }

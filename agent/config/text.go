@@ -58,7 +58,9 @@ func SplitLocal(text string) (shared, local string) {
 
 func cutLocal(text string) (shared, local string) {
 	var kept, own strings.Builder
-	file, from, hasHeader := tomltext.Scan(text), 0, false
+	file := tomltext.Scan(text)
+	from := 0
+	hasHeader := false
 	isLocal := func(s tomltext.Span) bool { return s.Path == "local" || strings.HasPrefix(s.Path, "local.") }
 	for _, statement := range file.Statements {
 		if !isLocal(statement) || statement.Start < from {

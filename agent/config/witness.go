@@ -62,7 +62,8 @@ func (r *reader) witness(t *table) {
 
 		return
 	}
-	r.config.Witness, r.witnessPlace = w, t.position("name")
+	r.config.Witness = w
+	r.witnessPlace = t.position("name")
 }
 
 func withWitnessPort(address string) string {

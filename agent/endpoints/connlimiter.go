@@ -89,7 +89,8 @@ func noteState(c net.Conn, state http.ConnState) {
 func (l *connLimiter) wait() {
 	now := time.Now()
 	if now.Sub(l.window) >= rateWindow {
-		l.window, l.taken = now, 0
+		l.window = now
+		l.taken = 0
 	}
 	if l.taken < connectionsPerWindow {
 		l.taken++
@@ -100,7 +101,8 @@ func (l *connLimiter) wait() {
 	case <-time.After(rateWindow - now.Sub(l.window)):
 	case <-l.closed:
 	}
-	l.window, l.taken = time.Now(), 1
+	l.window = time.Now()
+	l.taken = 1
 }
 
 // errStaleResponse ends a connection whose response has become wrong before it was sent.

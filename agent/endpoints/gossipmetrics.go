@@ -73,7 +73,8 @@ func (g *gossipSink) addCounter(name, help, label string, keys map[string]string
 // listen registers the sink with Serf until the process ends.
 func (g *gossipSink) listen() error {
 	config := metrics.DefaultConfig("")
-	config.EnableHostname, config.EnableRuntimeMetrics = false, false
+	config.EnableHostname = false
+	config.EnableRuntimeMetrics = false
 	g.subtracted.Store(int64(g.pauses()))
 	_, err := metrics.NewGlobal(config, g)
 

@@ -63,7 +63,8 @@ func listedGroups(cluster sources) []string {
 func selectedGroup(cluster sources, r *http.Request) (group string, mayExist bool) {
 	query, err := url.ParseQuery(r.URL.RawQuery)
 	group, isValid := names.ParseGroup(query.Get("group"))
-	isStarting, listed := cluster.Status() == nil, listedGroups(cluster)
+	isStarting := cluster.Status() == nil
+	listed := listedGroups(cluster)
 	if !isValid || len(query["group"]) > 1 || err != nil && len(listed) > 0 {
 		return "", false
 	}

@@ -56,7 +56,8 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	cluster := h.metricSet.source
 	group, mayExist := selectedGroup(cluster, r)
 	own := *h
-	if own.source = sourceOf(cluster, group); !mayExist {
+	own.source = sourceOf(cluster, group)
+	if !mayExist {
 		own.source = absentGroup{}
 		known := append([]string{names.DefaultGroup}, listedGroups(cluster)...)
 		own.answer(w, r, http.StatusNotFound, "no such group; use ?group=NAME with one of: "+strings.Join(known, ", "))
@@ -152,14 +153,20 @@ type document struct {
 // answer sends one line of text, or JSON if the client accepts it.
 func (h *handler) answer(w http.ResponseWriter, r *http.Request, code int, text string) {
 	h.metricSet.count(r.URL.Path, code)
-	body, kind := []byte(text+"\n"), "text/plain; charset=utf-8"
+	body := []byte(text + "\n")
+	kind := "text/plain; charset=utf-8"
 	if strings.Contains(r.Header.Get("Accept"), "application/json") {
 		d := document{OK: code == http.StatusOK, Text: text}
 		if s := h.source.Status(); s != nil {
-			d.Group, d.Node, d.Role, d.Master, d.Term = s.Group, string(s.Node), s.Role.String(), string(s.Master), uint64(s.Term)
+			d.Group = s.Group
+			d.Node = string(s.Node)
+			d.Role = s.Role.String()
+			d.Master = string(s.Master)
+			d.Term = uint64(s.Term)
 		}
 		body, _ = json.Marshal(d) // cannot fail for strings and numbers
-		kind, body = "application/json", append(body, '\n')
+		kind = "application/json"
+		body = append(body, '\n')
 	}
 	header := w.Header()
 	header.Set("Content-Type", kind)

@@ -67,10 +67,12 @@ func exportEnum[T fmt.Stringer](export func(float64, ...string), all []T, curren
 // then says that it does not serve.
 func statusCollector(cluster sources, group string) collector {
 	return func(to exporter) {
-		source, service := sourceOf(cluster, group), to
+		source := sourceOf(cluster, group)
+		service := to
 		s := source.Status()
 		if s == nil {
-			s, to.values = &levels.Status{}, nil
+			s = &levels.Status{}
+			to.values = nil
 		}
 		if group == "" {
 			service = to

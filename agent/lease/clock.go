@@ -72,12 +72,14 @@ func (c *Clock) now(stepSince func(time.Time) int64, read func(id int32) int64) 
 func (c *Clock) inSuspend(read func(id int32) int64) int64 {
 	known := c.shortest.Load()
 	limit := max(int64(maxReadingGap), 2*known)
-	longest, shortest := int64(0), int64(math.MaxInt64)
+	longest := int64(0)
+	shortest := int64(math.MaxInt64)
 	for range maxReadingTries {
 		before := read(unix.CLOCK_MONOTONIC)
 		boot := read(unix.CLOCK_BOOTTIME)
 		after := read(unix.CLOCK_MONOTONIC)
-		longest, shortest = max(longest, boot-after), min(shortest, after-before)
+		longest = max(longest, boot-after)
+		shortest = min(shortest, after-before)
 		if shortest <= limit {
 			break
 		}

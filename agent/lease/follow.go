@@ -86,7 +86,8 @@ func NewTimer() (*Timer, error) {
 // tenth late. One goroutine must own it.
 func (t *Timer) Wait(until int64) {
 	boot := ReadClock(unix.CLOCK_BOOTTIME) // before the lease clock: after a suspend in between, the wait ends at once
-	at, isSet := max(boot+until-t.Now(), 1), false
+	at := max(boot+until-t.Now(), 1)
+	isSet := false
 	_ = t.conn.Read(func(timer uintptr) bool { // Wait may return early
 		if isSet {
 			return hasExpired(timer)

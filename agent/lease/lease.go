@@ -63,7 +63,8 @@ func (w *Writer) lockAndMap(path string) error {
 	}
 	w.last, w.err = w.page.newest()
 	if info.Size() != pageSize && info.Size() != 0 {
-		w.last, w.err = Record{}, fmt.Errorf("%w: it had %d bytes, want %d", ErrDamaged, info.Size(), pageSize)
+		w.last = Record{}
+		w.err = fmt.Errorf("%w: it had %d bytes, want %d", ErrDamaged, info.Size(), pageSize)
 	}
 	if w.err != nil {
 		w.page.format()
@@ -88,12 +89,14 @@ func (w *Writer) Write(r Record) {
 		w.page.format()
 	}
 	w.seq++
-	r.Seq, r.PID = w.seq, w.pid
+	r.Seq = w.seq
+	r.PID = w.pid
 	w.page.writeRecord(r)
 	if !r.isRenewalOf(w.last) {
 		w.announce()
 	}
-	w.last, w.err = r, nil
+	w.last = r
+	w.err = nil
 }
 
 // replaceFile makes a new file, for readers that open the path later. If that is impossible, the removed one stays in
@@ -104,7 +107,8 @@ func (w *Writer) replaceFile() {
 		return
 	}
 	_ = w.Close()
-	w.file, w.page = next.file, next.page
+	w.file = next.file
+	w.page = next.page
 }
 
 // Close releases the file. The record stays active. The Writer must not be used again.
@@ -172,7 +176,8 @@ func (r *Reader) Inspect() (record Record, err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if cause := recover(); cause != nil {
-			record, err = Record{}, fmt.Errorf("%w: it cannot be read: %v", ErrDamaged, cause)
+			record = Record{}
+			err = fmt.Errorf("%w: it cannot be read: %v", ErrDamaged, cause)
 		}
 	}()
 

@@ -50,7 +50,8 @@ func mapPage(file *os.File, protection int) (page, error) {
 // mapping by then.
 func (p *page) unmap() error {
 	memory := p.memory
-	p.memory, p.words = nil, nil
+	p.memory = nil
+	p.words = nil
 	if memory == nil {
 		return nil
 	}
@@ -78,7 +79,8 @@ func (p *page) format() {
 
 // writeRecord writes a record into its slot.
 func (p *page) writeRecord(r Record) {
-	words, slot := r.words(), p.slot(r.Seq)
+	words := r.words()
+	slot := p.slot(r.Seq)
 	for i, word := range r.trailer(words[wordSum]) {
 		slot[slotWords+i].Store(word)
 	}

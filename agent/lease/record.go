@@ -153,7 +153,8 @@ const (
 
 // trailer returns the trailer for the slot with the given checksum.
 func (r Record) trailer(sum uint64) (w [trailerWords]uint64) {
-	if w[wordStopAt] = uint64(r.StopAt); r.MayOutlast {
+	w[wordStopAt] = uint64(r.StopAt)
+	if r.MayOutlast {
 		w[wordMayOutlast] = 1
 	}
 	w[wordSeal] = sum ^ w[wordStopAt] ^ w[wordMayOutlast]
@@ -164,7 +165,8 @@ func (r Record) trailer(sum uint64) (w [trailerWords]uint64) {
 // withTrailer is the inverse of trailer.
 func (r Record) withTrailer(w [trailerWords]uint64, sum uint64) Record {
 	if w[wordSeal] == sum^w[wordStopAt]^w[wordMayOutlast] {
-		r.StopAt, r.MayOutlast = int64(w[wordStopAt]), w[wordMayOutlast] != 0
+		r.StopAt = int64(w[wordStopAt])
+		r.MayOutlast = w[wordMayOutlast] != 0
 	}
 
 	return r

@@ -85,7 +85,8 @@ func (m Mount) mayBeShared(ctx context.Context) bool {
 
 // admitsTwoWriters reports whether nothing is known to keep a second node from the disk. isKnown is false if the disk cannot be read.
 func (m Mount) admitsTwoWriters(ctx context.Context) (isOpen, isKnown bool) {
-	device, options := devicePath(m.What), strings.Split(m.Options, ",")
+	device := devicePath(m.What)
+	options := strings.Split(m.Options, ",")
 	switch {
 	case slices.Contains(options, "bind"), slices.Contains(options, "rbind"), slices.Contains(options, exclusiveOption):
 		return false, true
@@ -123,7 +124,8 @@ func hasMMP(ctx context.Context, device string) (bool, error) {
 		magicOffset, magic         = 0x38, 0xEF53
 		incompatOffset, featureMMP = 0x60, 0x100
 	)
-	block, done := make([]byte, incompatOffset+4), make(chan error, 1)
+	block := make([]byte, incompatOffset+4)
+	done := make(chan error, 1)
 	go func() {
 		file, err := os.OpenFile(device, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 		if err == nil {

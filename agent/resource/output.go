@@ -100,7 +100,8 @@ func (o *output) Write(text []byte) (int, error) {
 			o.partial = []byte("[overlong line omitted]")
 		}
 		o.handleLine(string(o.partial))
-		o.partial, o.isOverlong = o.partial[:0], false
+		o.partial = o.partial[:0]
+		o.isOverlong = false
 	}
 
 	return len(text), nil

@@ -41,7 +41,8 @@ func WorkOf(c *config.Config, mounts []Mount) Work {
 func (w Work) Risks(ctx context.Context, root string) (risks []serviceunit.StopRisk) {
 	ctx, cancel := context.WithTimeout(ctx, diskTimeout)
 	defer cancel()
-	devices, isOnDRBD := blockDevices(root), false
+	devices := blockDevices(root)
+	isOnDRBD := false
 	addDisk := func(subject string, m Mount, names []string) {
 		if len(names) > 0 && devices.areOnDRBD(names) || strings.HasPrefix(m.What, drbdPrefix) {
 			isOnDRBD = true
@@ -69,7 +70,8 @@ func (w Work) Risks(ctx context.Context, root string) (risks []serviceunit.StopR
 		}
 		found := devices.placeOf(ctx, r) // a replicated disk is there to keep the data, unless the resource names other storage
 		if found == unseen {
-			risk.IsDisk, risk.IsCertain = true, false
+			risk.IsDisk = true
+			risk.IsCertain = false
 		}
 
 		return risk, found != onDRBD

@@ -100,7 +100,8 @@ func (r *Runner) Run(ctx context.Context, call Call) Result {
 	}
 	said := newOutput(r.log, call.Resource)
 	finish := said.follow(pipe, r.Relay)
-	ended, failure := make(chan struct{}), error(nil)
+	ended := make(chan struct{})
+	failure := error(nil)
 	go func() {
 		defer close(ended)
 		failure = command.Wait()
@@ -136,7 +137,8 @@ func (r *Runner) start(call Call) (*exec.Cmd, *os.File, error) {
 	defer func() { _ = write.Close() }()
 	command := exec.Command(r.agent.path(), call.Action) //nolint:noctx // Runner.end kills the whole group
 	command.Env = r.environment(call)
-	command.Stdout, command.Stderr = r.stdout, write
+	command.Stdout = r.stdout
+	command.Stderr = write
 	if r.stdout == nil && r.log != nil {
 		command.Stdout = write
 	}

@@ -96,9 +96,12 @@ func (d *description) warnings(r config.Resource, c config.Config) []config.Prob
 		out = append(out, problem(r, "agent", "%s can call Pacemaker (%s); under cssc such calls fail, and the agent may still report success; "+
 			"test that it does its job with these parameters", r.Agent, strings.Join(tools, ", ")))
 	}
-	limits, starts, stops := d.Limits(r), levels.Promote, levels.Demote
+	limits := d.Limits(r)
+	starts := levels.Promote
+	stops := levels.Demote
 	if r.IsOfAllNodes() {
-		starts, stops = levels.Init, levels.Shut
+		starts = levels.Init
+		stops = levels.Shut
 	}
 	for _, one := range []struct {
 		sequence levels.Sequence

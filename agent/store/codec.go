@@ -62,7 +62,8 @@ type Codec struct {
 func NewCodec() *Codec {
 	c := &Codec{types: map[string]reflect.Type{}, names: map[reflect.Type]string{}}
 	for name, event := range eventNames() {
-		c.types[name], c.names[reflect.TypeOf(event)] = reflect.TypeOf(event), name
+		c.types[name] = reflect.TypeOf(event)
+		c.names[reflect.TypeOf(event)] = name
 	}
 
 	return c

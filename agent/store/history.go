@@ -51,7 +51,8 @@ func (s *Store) addHistory(body []byte) error {
 		return err
 	}
 	if s.historySize.known && !s.isHistoryFull() {
-		s.historySize.lines, s.historySize.size = s.historySize.lines+1, s.historySize.size+len(body)
+		s.historySize.lines = s.historySize.lines + 1
+		s.historySize.size = s.historySize.size + len(body)
 		err := appendFile(s.historyPath(), appendRecord(nil, body))
 		if err == nil {
 			s.documents.add(body)
@@ -104,7 +105,8 @@ func (s *Store) rewriteHistory(lines [][]byte) error {
 		if len(kept) > 0 && size+len(line) > maxHistorySize/2 {
 			line = withoutLevels(line)
 		}
-		if size += len(line); len(kept) > 0 && size > maxHistorySize*3/4 {
+		size += len(line)
+		if len(kept) > 0 && size > maxHistorySize*3/4 {
 			break
 		}
 		kept = append(kept, line)
@@ -242,7 +244,8 @@ func (d *historyDocuments) load(newest []string, changes int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.changes == changes {
-		d.loaded, d.all = true, slices.Clone(newest)
+		d.loaded = true
+		d.all = slices.Clone(newest)
 		slices.Reverse(d.all)
 	}
 }
@@ -260,5 +263,6 @@ func (d *historyDocuments) forget() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.changes++
-	d.loaded, d.all = false, nil
+	d.loaded = false
+	d.all = nil
 }

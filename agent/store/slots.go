@@ -127,7 +127,8 @@ func (id slotID) readSlot(file []byte, slot int) slotContent {
 
 // newest returns the newest complete save. It returns a *damage if a later one may have completed.
 func (id slotID) newest(file []byte) (slotContent, error) {
-	older, newer := id.readSlot(file, 0), id.readSlot(file, 1)
+	older := id.readSlot(file, 0)
+	newer := id.readSlot(file, 1)
 	if older.sequence > newer.sequence {
 		older, newer = newer, older
 	}

@@ -231,7 +231,8 @@ func (s *Store) Snapshot(state *BootState) error {
 		return fmt.Errorf("start a new boot log: %w", err)
 	}
 	_ = s.Close()
-	s.log, s.size = log, 0
+	s.log = log
+	s.size = 0
 
 	return nil
 }
@@ -289,7 +290,8 @@ func (s *Store) lowerBounds(state *DurableState) {
 		return // the damage of the state file is reported
 	}
 	for _, entry := range entries {
-		state.Term, state.Run = max(state.Term, entry.Term), max(state.Run, entry.Run)
+		state.Term = max(state.Term, entry.Term)
+		state.Run = max(state.Run, entry.Run)
 	}
 }
 

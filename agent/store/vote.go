@@ -179,7 +179,8 @@ func recordOf(state *election.State, machine string) voteRecord {
 		return record
 	}
 	if v := state.Value; v.Serial != 0 {
-		record.Format, record.Value = voteFormat, &valueFile{Term: v.Term, Serial: v.Serial, Pause: pauseFile(state.Pause)}
+		record.Format = voteFormat
+		record.Value = &valueFile{Term: v.Term, Serial: v.Serial, Pause: pauseFile(state.Pause)}
 	}
 	record.Record = &votersFile{Term: state.Record.Term, Version: state.Record.Version}
 	for _, voter := range state.Record.Voters {

@@ -83,7 +83,8 @@ func (f *voteFiles) load() (content []byte, isSlot bool, err error) {
 }
 
 func (f *voteFiles) read() ([]byte, error) {
-	f.record, f.id = nil, 0
+	f.record = nil
+	f.id = 0
 	body, err := readRecordFile(f.path(voteName), voteFormat)
 	if err != nil {
 		return nil, err
@@ -108,7 +109,9 @@ func (f *voteFiles) read() ([]byte, error) {
 	if f.newest, err = id.newest(file); err != nil {
 		return nil, err
 	}
-	f.record, f.id, f.sequence = appendRecord(nil, body), id, id.lastSequence(file)
+	f.record = appendRecord(nil, body)
+	f.id = id
+	f.sequence = id.lastSequence(file)
 
 	return f.newest.content, nil
 }
@@ -132,7 +135,8 @@ func (f *voteFiles) syncLoaded() error {
 func (f *voteFiles) forget() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.record, f.id = nil, 0
+	f.record = nil
+	f.id = 0
 }
 
 // saveRecord saves a state of format 1 or 2, with two syncs.
@@ -178,7 +182,8 @@ func (f *voteFiles) readUnknown() error {
 		err = f.syncLoaded()
 	}
 	if err != nil {
-		f.record, f.id = nil, 0
+		f.record = nil
+		f.id = 0
 	}
 
 	return err
@@ -215,7 +220,9 @@ func (f *voteFiles) create(content []byte) error {
 		err = f.replaceRecord(appendRecord(nil, body))
 	}
 	if err == nil {
-		f.id, f.newest, f.sequence = id, slotContent{sequence: firstSequence, content: content}, firstSequence
+		f.id = id
+		f.newest = slotContent{sequence: firstSequence, content: content}
+		f.sequence = firstSequence
 	}
 
 	return err
@@ -223,7 +230,8 @@ func (f *voteFiles) create(content []byte) error {
 
 // replaceRecord replaces vote.json atomically. It exchanges the file with vote.spare, so that it needs no free space.
 func (f *voteFiles) replaceRecord(record []byte) error {
-	spare, path := f.path(voteSpareName), f.path(voteName)
+	spare := f.path(voteSpareName)
+	path := f.path(voteName)
 	err := os.MkdirAll(f.dir, 0o755)
 	if err == nil {
 		err = overwrite(spare, os.O_CREATE, record, 0, func(file *os.File) error {
@@ -236,7 +244,8 @@ func (f *voteFiles) replaceRecord(record []byte) error {
 	if err != nil {
 		return err
 	}
-	f.record, f.id = nil, 0
+	f.record = nil
+	f.id = 0
 	if err := atomicfile.Sync(f.dir); err != nil {
 		_ = os.Remove(spare) // on disk it may still be vote.json, so it must not be overwritten
 

@@ -94,7 +94,8 @@ func (b *beat) rest(s *sleeper) {
 	if s != nil {
 		b.sleepers = append(b.sleepers, s)
 	}
-	if b.working--; b.working == 0 {
+	b.working--
+	if b.working == 0 {
 		b.idle.Signal()
 	}
 }
@@ -110,7 +111,8 @@ func (b *beat) run() {
 		if isLocked {
 			b.file.unlock()
 		}
-		if isLocked = false; b.isClosed {
+		isLocked = false
+		if b.isClosed {
 			return
 		}
 		now := b.timer.Now() + int64(earlyMargin)
@@ -120,7 +122,8 @@ func (b *beat) run() {
 
 			continue
 		}
-		isLocked, b.followed = b.file.File != nil, ""
+		isLocked = b.file.File != nil
+		b.followed = ""
 		stands := !isLocked || b.file.lock() && !b.hasOutlivedUnit()
 		b.sleepers = slices.DeleteFunc(b.sleepers, func(s *sleeper) bool {
 			if stands && !isDue(s) {
@@ -151,7 +154,8 @@ func (b *beat) read(path string) (lease.Record, error) {
 	if b.followed == path {
 		return b.records[path].Reread()
 	}
-	if b.followed = path; b.records[path] == nil {
+	b.followed = path
+	if b.records[path] == nil {
 		b.records[path] = lease.NewFollower(path)
 	}
 

@@ -54,7 +54,8 @@ func (q *inquiry) step(host host, level urgency) (verdict, error) {
 	case q.target == nobody && heard.isAnswer:
 		return proxied, nil
 	case q.target != nobody && heard.user != "":
-		q.target, q.sent = nobody, 0
+		q.target = nobody
+		q.sent = 0
 	case q.sent == probes && q.target == nobody:
 		return used, nil
 	case q.sent == probes:
@@ -66,7 +67,8 @@ func (q *inquiry) step(host host, level urgency) (verdict, error) {
 	case err != nil:
 		return undecided, err
 	}
-	q.sent, q.due = q.sent+1, host.now()+int64(answerTimeout)
+	q.sent = q.sent + 1
+	q.due = host.now() + int64(answerTimeout)
 
 	return undecided, nil
 }
@@ -78,7 +80,8 @@ func (h *holder) requireUnused() (limit time.Duration, err error) {
 		if err != nil || user == "" {
 			return startLimit, err
 		}
-		h.inquiry, h.claimant = newInquiry(user), user
+		h.inquiry = newInquiry(user)
+		h.claimant = user
 		if h.claimedSince == 0 {
 			h.claimedSince = h.host.now()
 		}
@@ -143,9 +146,11 @@ func (h *holder) checkUser() {
 
 // listen begins an inquiry after a claim. Every checkInterval it probes for a user that sends nothing by itself.
 func (h *holder) listen() {
-	now, user := h.host.now(), h.host.heard().user
+	now := h.host.now()
+	user := h.host.heard().user
 	if user != "" && now >= h.defendAt {
-		h.pending, h.defendAt = announcements, now+int64(checkInterval)
+		h.pending = announcements
+		h.defendAt = now + int64(checkInterval)
 		h.announce()
 	}
 	switch {
@@ -153,7 +158,8 @@ func (h *holder) listen() {
 		h.inquiry = newInquiry(user)
 	case now < h.checkAt:
 	case h.reported != "":
-		h.checkAt, h.inquiry = now+int64(checkInterval), newInquiry(h.reported)
+		h.checkAt = now + int64(checkInterval)
+		h.inquiry = newInquiry(h.reported)
 	case !errors.Is(h.host.ask(everybody, ofRoutine), errThrottled): // after another error, the next check probes again
 		h.checkAt = now + int64(checkInterval)
 	}

@@ -69,7 +69,8 @@ func resetConnections(ips ...netip.Addr) {
 		return
 	}
 	defer func() { _ = unix.Close(socket) }()
-	diag, end := &kernel{socket: socket}, time.Now().Add(resetTimeout)
+	diag := &kernel{socket: socket}
+	end := time.Now().Add(resetTimeout)
 	for _, one := range listConnections(ips...) {
 		head := []byte{one[0], unix.IPPROTO_TCP, 0, 0, 0, 0, 0, 0} // of a struct inet_diag_req_v2, without extensions and states
 		err := diag.change(nl.SOCK_DESTROY, 0, rawData(slices.Concat(head, one[socketIDAt:socketIDAt+socketIDLength])))

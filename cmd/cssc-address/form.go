@@ -35,7 +35,8 @@ type form struct {
 
 // formOf returns the form of an address on an interface, beside the other entries of the node.
 func formOf(ip netip.Prefix, link int, all []ifaddr.Entry, r rank) form {
-	hasNetwork, hasNeighbor := ip.IsSingleIP() || link == ifaddr.LoopbackIndex, false // on lo, a prefix makes the whole network local
+	hasNetwork := ip.IsSingleIP() || link == ifaddr.LoopbackIndex
+	hasNeighbor := false // on lo, a prefix makes the whole network local
 	for _, own := range all {
 		if own.Addr() != ip.Addr() && !own.IsLeased && own.Overlaps(ip) {
 			hasNeighbor = true

@@ -155,7 +155,8 @@ func (h *holder) run(ctx context.Context) error {
 		if !h.fallback {
 			h.host.log("the address is added later", err)
 		}
-		h.absent, err = true, nil
+		h.absent = true
+		err = nil
 	}
 	if err != nil || ctx.Err() != nil {
 		return err
@@ -172,7 +173,8 @@ func (h *holder) run(ctx context.Context) error {
 
 // take adds the address as soon as the lease allows it and no other machine uses it.
 func (h *holder) take(ctx context.Context) error {
-	begin, extension := h.host.now(), time.Duration(0)
+	begin := h.host.now()
+	extension := time.Duration(0)
 	for ctx.Err() == nil {
 		limit, err := h.tryTake()
 		if err == nil {
@@ -217,14 +219,19 @@ func (h *holder) tryTake() (limit time.Duration, err error) {
 	if !h.mayRenew(renewMargin) { // the role can be given up during the question
 		return startLimit, h.noLease()
 	}
-	h.connected, h.pending = state.connected, announcements
+	h.connected = state.connected
+	h.pending = announcements
 	h.checkAt = h.host.now()
 	h.forgetProbes()
 
 	return startLimit, h.renew()
 }
 
-func (h *holder) forgetProbes() { h.inquiry, h.claimedSince, h.throttledSince = nil, 0, 0 }
+func (h *holder) forgetProbes() {
+	h.inquiry = nil
+	h.claimedSince = 0
+	h.throttledSince = 0
+}
 
 // mayRenew reads the lease and reports whether it allows a renewal within the margin.
 func (h *holder) mayRenew(margin time.Duration) bool {
@@ -238,7 +245,8 @@ func (h *holder) mayRenew(margin time.Duration) bool {
 // allows reports whether the kernel removes an address that is renewed within the margin before the lease ends. If the whole
 // lease is too short for that, the guard does.
 func (h *holder) allows(margin time.Duration) bool {
-	r, now := h.record, h.host.now()
+	r := h.record
+	now := h.host.now()
 	if !r.Held || r.Due(now) {
 		return false
 	}
@@ -286,7 +294,8 @@ func (h *holder) announce() {
 		return
 	}
 	if err == nil {
-		h.pending, h.announceAt = max(h.pending-1, 0), h.host.now()+int64(announceInterval)
+		h.pending = max(h.pending-1, 0)
+		h.announceAt = h.host.now() + int64(announceInterval)
 		h.receivedBefore = h.received
 	} else if !h.silent {
 		h.host.log("announce the address", err)
@@ -305,7 +314,8 @@ func (h *holder) keep() error {
 	}
 	if !may {
 		if !h.record.Held || h.record.Due(now) {
-			h.absent, h.isRemoved = true, h.isRemoved || h.host.remove() == nil
+			h.absent = true
+			h.isRemoved = h.isRemoved || h.host.remove() == nil
 		} else if now+int64(lifetime) > h.record.Until { // after a stall the address has expired, and the agent is about to renew the lease
 			next = min(next, nextMultiple(now, retryInterval))
 		}
@@ -355,7 +365,8 @@ func (h *holder) repair() error {
 	if !state.present || state.connected && !h.connected {
 		h.pending = announcements
 	}
-	h.connected, h.received = state.connected, state.received
+	h.connected = state.connected
+	h.received = state.received
 
 	return h.renew()
 }

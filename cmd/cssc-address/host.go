@@ -84,7 +84,8 @@ func (k *kernel) withHost(
 	defer cancel()
 	sleeper, leave := unit.beat.join(ctx)
 	defer leave()
-	r.Record, unit.instance = cmp.Or(r.Record, recordOf(r.Role)), cmp.Or(unit.instance, r.IP.Addr().String())
+	r.Record = cmp.Or(r.Record, recordOf(r.Role))
+	unit.instance = cmp.Or(unit.instance, r.IP.Addr().String())
 	s := &systemHost{
 		unitPort: unit, address: config.Address{IP: r.IP, Interface: r.Interface}, kernel: k, sockets: sockets, sleeper: sleeper,
 		request: r, end: cancel, link: r.Link, isEnding: sleeper.isCanceled,
@@ -151,11 +152,13 @@ func (s *systemHost) inspect() (addressState, error) {
 	if err := s.follow(link.Attrs()); err != nil {
 		return addressState{}, err
 	}
-	state, ip := addressState{connected: link.Attrs().Flags&net.FlagRunning != 0}, s.address.IP.Addr()
+	state := addressState{connected: link.Attrs().Flags&net.FlagRunning != 0}
+	ip := s.address.IP.Addr()
 	if counters := link.Attrs().Statistics; counters != nil {
 		state.received = counters.RxPackets
 	}
-	s.parent, s.entries = link.Attrs(), all
+	s.parent = link.Attrs()
+	s.entries = all
 	device := s.link
 	if s.mac != nil {
 		device = s.kernel.indexOf(macvlanName(s.link, s.mac))
@@ -226,7 +229,8 @@ func (s *systemHost) findLink() (netlink.Link, []ifaddr.Entry, error) {
 }
 
 func (s *systemHost) set(lifetime time.Duration) (err error) {
-	ip, device := s.address.IP.Addr(), s.link
+	ip := s.address.IP.Addr()
+	device := s.link
 	if s.mac != nil {
 		if s.macvlan, err = s.kernel.macvlans.ensure(s.parent, s.mac, ip.Is6(), s.wokeAt, s.now()); err != nil {
 			return err
@@ -248,7 +252,8 @@ func (s *systemHost) set(lifetime time.Duration) (err error) {
 
 // formOn returns the form that the address needs now.
 func (s *systemHost) formOn(device int) form {
-	ip, r := s.address.IP, s.kernel.rankOf(s.address.IP)
+	ip := s.address.IP
+	r := s.kernel.rankOf(s.address.IP)
 	f := formOf(ip, device, s.entries, r)
 	if f.entry.IsSingleIP() {
 		s.singleUntil = s.now() + int64(returnTimeout)
@@ -337,7 +342,8 @@ func (s *systemHost) recordPrefix(hasPrefix bool) error {
 
 func (s *systemHost) remove() (err error) {
 	held := s.request
-	s.request.Link, s.renewed = 0, renewal{}
+	s.request.Link = 0
+	s.renewed = renewal{}
 	switch ip := s.address.IP.Addr(); {
 	case s.isEnding() && held.Link != 0 && s.file.File != nil && s.file.isLockedByStop(): // it resets the connections first
 		return nil

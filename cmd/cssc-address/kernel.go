@@ -112,10 +112,14 @@ func (k *kernel) entries(since int64) ([]ifaddr.Entry, error) {
 		maps.DeleteFunc(k.prefixed, func(_ ifaddr.Entry, at int64) bool { return now-at > int64(longLifetime) })
 		for i, one := range all { // one whose lifetime was cleared must not pass for an address of the node, and make the others yield
 			if k.prefixed[one] != 0 {
-				all[i].IsLeased, all[i].IsCleared = true, true
+				all[i].IsLeased = true
+				all[i].IsCleared = true
 			}
 		}
-		k.readAt, k.addresses, k.links, k.indexes = now, all, map[int]netlink.Link{}, map[string]int{}
+		k.readAt = now
+		k.addresses = all
+		k.links = map[int]netlink.Link{}
+		k.indexes = map[string]int{}
 	}
 
 	return k.addresses, nil
@@ -143,7 +147,8 @@ func (k *kernel) rankOf(ip netip.Prefix) rank {
 	if k.orderAt != k.readAt {
 		k.orderAt = k.readAt
 		if text, _ := os.ReadFile("/run/systemd/generator/" + addressunit.PrimariesFile); len(text) > 0 && string(text) != k.order {
-			k.order, k.ranks = string(text), parseRanks(string(text))
+			k.order = string(text)
+			k.ranks = parseRanks(string(text))
 		}
 	}
 
@@ -175,7 +180,9 @@ func (k *kernel) interfaces(since int64) ([]config.Interface, error) {
 		if err != nil {
 			return nil, err
 		}
-		k.listedAt, k.listed, k.indexes = now, all, map[string]int{}
+		k.listedAt = now
+		k.listed = all
+		k.indexes = map[string]int{}
 	}
 
 	return k.listed, nil
@@ -183,8 +190,11 @@ func (k *kernel) interfaces(since int64) ([]config.Interface, error) {
 
 // set adds or renews an address.
 func (k *kernel) set(f form, link int, label string, lifetime time.Duration) error {
-	ip, times, flags := f.entry.Addr(), nl.IfaCacheInfo{}, 0
-	if times.Valid = uint32(lifetime / time.Second); !f.isDeprecated {
+	ip := f.entry.Addr()
+	times := nl.IfaCacheInfo{}
+	flags := 0
+	times.Valid = uint32(lifetime / time.Second)
+	if !f.isDeprecated {
 		times.Prefered = times.Valid //nolint:misspell // the kernel's spelling
 	}
 	if ip.Is6() {
@@ -211,7 +221,8 @@ func (k *kernel) set(f form, link int, label string, lifetime time.Duration) err
 // works in a container.
 func (k *kernel) promoteSecondaries(link int) error {
 	const setting = 20 // IPV4_DEVCONF_PROMOTE_SECONDARIES
-	message, families := nl.NewIfInfomsg(unix.AF_UNSPEC), nl.NewRtAttr(unix.IFLA_AF_SPEC, nil)
+	message := nl.NewIfInfomsg(unix.AF_UNSPEC)
+	families := nl.NewRtAttr(unix.IFLA_AF_SPEC, nil)
 	message.Index = int32(link)
 	families.AddRtAttr(unix.AF_INET, nil).AddRtAttr(unix.IFLA_INET_CONF, nil).AddRtAttr(setting, nl.Uint32Attr(1))
 	if err := k.change(unix.RTM_SETLINK, 0, message, families); !isGone(err) {
@@ -254,7 +265,9 @@ func isGone(err error) bool {
 // route adds or renews the route to the network of an IPv6 address. The kernel removes the route when it expires.
 func (k *kernel) route(ip netip.Prefix, link int) error {
 	message := nl.NewRtMsg()
-	message.Family, message.Dst_len, message.Protocol = unix.AF_INET6, uint8(ip.Bits()), unix.RTPROT_KERNEL
+	message.Family = unix.AF_INET6
+	message.Dst_len = uint8(ip.Bits())
+	message.Protocol = unix.RTPROT_KERNEL
 	err := k.change(unix.RTM_NEWROUTE, unix.NLM_F_CREATE|unix.NLM_F_APPEND, message,
 		nl.NewRtAttr(unix.RTA_DST, ip.Masked().Addr().AsSlice()), numberAttribute(unix.RTA_OIF, link),
 		numberAttribute(unix.RTA_PRIORITY, routeMetric), numberAttribute(unix.RTA_EXPIRES, int(2*lifetime/time.Second)))

@@ -99,7 +99,8 @@ func defaultRate() int {
 // check checks the options and reads the address.
 func (c *command) check(args []string) error {
 	if c.Role == fallbackRole {
-		c.Role, c.Fallback = "vice", true
+		c.Role = "vice"
+		c.Fallback = true
 	}
 	if group := names.OwnGroup(); group != "" && c.Record == "" {
 		c.Record = filepath.Join(names.DirOf(group, names.RunDir), filepath.Base(recordOf(c.Role)))
@@ -142,7 +143,8 @@ func (c *command) readAddress(args []string) error {
 	switch {
 	case c.stop: // only the name of the unit remains after the address has left the configuration
 		ip, err := netip.ParseAddr(strings.Join(args, " "))
-		if c.IP = netip.PrefixFrom(ip, ip.BitLen()); err != nil {
+		c.IP = netip.PrefixFrom(ip, ip.BitLen())
+		if err != nil {
 			return fmt.Errorf("want one address, like 192.0.2.100, got %q", args)
 		}
 	case len(args) == 1:

@@ -148,8 +148,10 @@ type neighbors struct {
 
 // join opens or shares the socket for an address. pace lacks only its budget.
 func (t *socketTable) join(link *net.Interface, ip netip.Addr, pace pacer) (*neighbors, error) {
-	key, word := socketKey{link.Index, link.Name, link.HardwareAddr.String(), ip.Is6()}, lastWord(ip)
-	n, kind := &neighbors{table: t, key: key, protocol: protocolOf(link, ip), link: link, ip: ip}, etherType(ip)
+	key := socketKey{link.Index, link.Name, link.HardwareAddr.String(), ip.Is6()}
+	word := lastWord(ip)
+	n := &neighbors{table: t, key: key, protocol: protocolOf(link, ip), link: link, ip: ip}
+	kind := etherType(ip)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s := cmp.Or(t.sockets[key], &sharedSocket{low: word, high: word})
@@ -169,8 +171,12 @@ func (t *socketTable) join(link *net.Interface, ip netip.Addr, pace pacer) (*nei
 		s.budget, s.closeBudget = neighbor.OpenBudget(neighbor.BudgetPath(addressunit.RunDir, link.Index, uint16(kind)))
 	}
 	pace.budget = s.budget
-	s.low, s.high, s.users = low, high, append(s.users, n)
-	t.sockets[key], n.socket, n.pacer = s, s, pace
+	s.low = low
+	s.high = high
+	s.users = append(s.users, n)
+	t.sockets[key] = s
+	n.socket = s
+	n.pacer = pace
 
 	return n, nil
 }
@@ -189,7 +195,8 @@ func (n *neighbors) leave() {
 
 // probe asks twice, and returns the first machine that claims the address. poll also reports whether a known neighbor has answered.
 func probe(ask func() error, poll func() (user string, answered bool)) (string, error) {
-	interval, polls := probeInterval, time.NewTicker(pollInterval)
+	interval := probeInterval
+	polls := time.NewTicker(pollInterval)
 	defer polls.Stop()
 	for range probes {
 		if err := ask(); err != nil {
@@ -203,7 +210,8 @@ func probe(ask func() error, poll func() (user string, answered bool)) (string, 
 			case user != "":
 				return user, nil
 			case answered && interval == probeInterval:
-				interval, isOver = shortInterval, true
+				interval = shortInterval
+				isOver = true
 			case !isOver:
 				<-polls.C
 			}
@@ -287,15 +295,18 @@ func (n *neighbors) user() (string, error) {
 	ownProbes := 1
 	var known map[netip.Addr]netip.Addr
 	if n.pacer.mayAddOptional() {
-		ownProbes, known = probes, n.findKnown()
+		ownProbes = probes
+		known = n.findKnown()
 	}
 	n.heard() // earlier claims are out of date
 	n.table.mu.Lock()
-	n.known, n.answered = known, false
+	n.known = known
+	n.answered = false
 	n.table.mu.Unlock()
 	answered := false
 	ask := func() error {
-		if ownProbes--; ownProbes < 0 {
+		ownProbes--
+		if ownProbes < 0 {
 			return nil
 		}
 		err := n.send(n.protocol.probe(ethernet.Broadcast))
@@ -325,7 +336,8 @@ func (n *neighbors) heard() (heard claim, answered bool) {
 		n.socket.readAt = now
 		n.socket.receive(n.protocol)
 	}
-	heard, n.received = n.received, claim{}
+	heard = n.received
+	n.received = claim{}
 
 	return heard, n.answered
 }

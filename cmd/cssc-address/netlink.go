@@ -34,7 +34,8 @@ func (k *kernel) change(kind, flags int, parts ...nl.NetlinkRequestData) error {
 	k.sequence++
 	own := &queuedChange{sequence: k.sequence}
 	message.Seq = own.sequence
-	k.queued, k.batch = append(k.queued, own), append(k.batch, message.Serialize()...)
+	k.queued = append(k.queued, own)
+	k.batch = append(k.batch, message.Serialize()...)
 	if len(k.queued) < maxBatch {
 		k.mu.Unlock()
 		runtime.Gosched()
@@ -61,11 +62,13 @@ func (k *kernel) flush() {
 		}
 	}
 	for _, one := range k.queued {
-		if one.isSent = true; one.err == nil && !errors.Is(err, unix.EAGAIN) {
+		one.isSent = true
+		if one.err == nil && !errors.Is(err, unix.EAGAIN) {
 			one.err = err
 		}
 	}
-	k.queued, k.batch = k.queued[:0], k.batch[:0]
+	k.queued = k.queued[:0]
+	k.batch = k.batch[:0]
 }
 
 // listAddresses returns the addresses of the node. It may miss one that changes meanwhile, which is then only announced again.

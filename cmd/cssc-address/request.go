@@ -79,7 +79,11 @@ func (r *unitRequest) addresses() []request {
 	all := make([]request, len(r.Members))
 	for i, m := range r.Members {
 		all[i] = r.request
-		all[i].IP, all[i].Interface, all[i].Label, all[i].MAC, all[i].Link = m.IP, m.Interface, m.Label, m.MAC, r.Links[m.IP.Addr()]
+		all[i].IP = m.IP
+		all[i].Interface = m.Interface
+		all[i].Label = m.Label
+		all[i].MAC = m.MAC
+		all[i].Link = r.Links[m.IP.Addr()]
 		all[i].HasPrefix = r.Prefixed[m.IP.Addr()]
 	}
 
@@ -204,7 +208,8 @@ func reload(ctx context.Context, dir, instance string, members []addressunit.Mem
 	if err != nil {
 		return fmt.Errorf("change the request: %w", err)
 	}
-	kept, links := []addressunit.Member{}, map[netip.Addr]int{}
+	kept := []addressunit.Member{}
+	links := map[netip.Addr]int{}
 	for _, one := range r.addresses() {
 		if slices.Contains(members, one.member()) {
 			kept = append(kept, one.member())
@@ -216,7 +221,8 @@ func reload(ctx context.Context, dir, instance string, members []addressunit.Mem
 		err = file.add(unitRequest{Members: kept, IsInUse: true})
 		_ = awaitHolder(ctx, dir, reloadPrefix+instance) // a holder that does not answer renews nothing
 		latest, _ := file.read()
-		r.Links, r.Prefixed = latest.Links, latest.Prefixed
+		r.Links = latest.Links
+		r.Prefixed = latest.Prefixed
 		dropped := slices.DeleteFunc(r.addresses(), func(one request) bool { return slices.Contains(kept, one.member()) })
 		err = errors.Join(err, remove(lastHeld(dir, instance, dropped)))
 	}

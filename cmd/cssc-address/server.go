@@ -163,7 +163,8 @@ func (s *server) begin(ctx context.Context, instance string, client io.WriteClos
 func (s *server) report(subject addressunit.Subject, problem string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.problems[subject] = problem; problem == "" {
+	s.problems[subject] = problem
+	if problem == "" {
 		delete(s.problems, subject)
 	}
 }

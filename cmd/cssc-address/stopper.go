@@ -35,7 +35,8 @@ func (s *stopper) stop(ctx context.Context, unit string) {
 	<-ctx.Done()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.waiting--; s.waiting == 0 {
+	s.waiting--
+	if s.waiting == 0 {
 		s.systemd.Close()
 	}
 }

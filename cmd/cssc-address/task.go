@@ -112,8 +112,10 @@ func (t *task) answer(text string) {
 
 // keep returns when the request is withdrawn, or with the error of the first address that is lost.
 func (t *task) keep(ctx context.Context) (err error) {
-	t.workers, t.results = map[addressunit.Member]*worker{}, make(chan result)
-	for t.followRequest(ctx); ; {
+	t.workers = map[addressunit.Member]*worker{}
+	t.results = make(chan result)
+	t.followRequest(ctx)
+	for {
 		if t.client != nil && t.unsettled == 0 {
 			t.answer(t.outcome())
 		}
@@ -140,7 +142,8 @@ func (t *task) settle(w *worker, obstacle error) {
 	if !w.isSettled {
 		t.unsettled--
 	}
-	w.isSettled, w.obstacle = true, obstacle
+	w.isSettled = true
+	w.obstacle = obstacle
 }
 
 // named adds the address to an error of a shared unit.
@@ -178,7 +181,8 @@ func (t *task) followRequest(ctx context.Context) {
 			continue
 		}
 		ctx, cancel := context.WithCancelCause(ctx)
-		w, retries := &worker{ip: r.IP.Addr(), cancel: cancel, done: make(chan struct{})}, t.request.IsInUse && r.Link == 0
+		w := &worker{ip: r.IP.Addr(), cancel: cancel, done: make(chan struct{})}
+		retries := t.request.IsInUse && r.Link == 0
 		t.workers[r.member()] = w
 		t.unsettled++
 		t.running.Go(func() {

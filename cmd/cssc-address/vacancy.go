@@ -30,7 +30,8 @@ func probeVacancy(host host, result *addressunit.ProbeResult) error {
 		return err
 	}
 	hasLink := err == nil && state.connected
-	result.IsHeld, result.HasLink = result.IsHeld || state.present, result.HasLink || hasLink
+	result.IsHeld = result.IsHeld || state.present
+	result.HasLink = result.HasLink || hasLink
 	if hasLink && !state.present { // a master is spared the cost
 		if result.Received, err = host.countTraffic(); err != nil {
 			return err

@@ -152,7 +152,9 @@ func findOrAddMacvlan(name string, parent int, mac net.HardwareAddr) (netlink.Li
 	}
 	// In private mode, the parent would not receive the broadcasts of another holder.
 	macvlan := &netlink.Macvlan{LinkAttrs: netlink.NewLinkAttrs(), Mode: netlink.MACVLAN_MODE_BRIDGE}
-	macvlan.Name, macvlan.ParentIndex, macvlan.HardwareAddr = name, parent, mac
+	macvlan.Name = name
+	macvlan.ParentIndex = parent
+	macvlan.HardwareAddr = mac
 	if err := netlink.LinkAdd(macvlan); err != nil {
 		return nil, err
 	}

@@ -38,7 +38,8 @@ func (g groupPorts) Started() []string {
 
 // Run runs one group.
 func (g groupPorts) Run(ctx context.Context, group string, create func(agent.Options) *agent.Agent) error {
-	s, handler := g.settings, g.options.Journal.WithAttrs([]slog.Attr{slog.String("group", group)})
+	s := g.settings
+	handler := g.options.Journal.WithAttrs([]slog.Attr{slog.String("group", group)})
 	if err := errors.Join(makeGroupDir(group, s.runDir), makeGroupDir(group, s.stateDir)); err != nil {
 		g.cluster.log.WarnContext(ctx, "cannot create the directories of a group", "group", group, "error", err)
 	}
@@ -52,13 +53,16 @@ func (g groupPorts) Run(ctx context.Context, group string, create func(agent.Opt
 	if err != nil {
 		return err
 	}
-	options.Journal, options.Ports.Bus = handler, &busAdapter{n.server, g.cluster.endpointServer}
-	options.Ports.System, options.Ports.Notify = port.System(groupSystem{n.system}), groupNotifier{g.options.Ports.Notify, nil}
+	options.Journal = handler
+	options.Ports.Bus = &busAdapter{n.server, g.cluster.endpointServer}
+	options.Ports.System = port.System(groupSystem{n.system})
+	options.Ports.Notify = groupNotifier{g.options.Ports.Notify, nil}
 	if limit := g.options.WatchdogInterval; limit > 0 {
 		overdue := time.AfterFunc(limit, func() { g.cluster.machine.hung.Store(group, true) })
 		defer g.cluster.machine.hung.Delete(group)
 		defer overdue.Stop()
-		options.WatchdogInterval, options.Ports.Notify = limit, groupNotifier{g.options.Ports.Notify, func() {
+		options.WatchdogInterval = limit
+		options.Ports.Notify = groupNotifier{g.options.Ports.Notify, func() {
 			overdue.Reset(limit)
 			g.cluster.machine.hung.Delete(group)
 		}}

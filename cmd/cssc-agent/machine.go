@@ -114,7 +114,8 @@ func (r roleFiles) SetNonlocalBind(family string, isAllowed bool) error {
 	m := r.machine
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.binders[family] = slices.DeleteFunc(m.binders[family], func(group string) bool { return group == r.Group }); isAllowed {
+	m.binders[family] = slices.DeleteFunc(m.binders[family], func(group string) bool { return group == r.Group })
+	if isAllowed {
 		m.binders[family] = append(m.binders[family], r.Group)
 	}
 

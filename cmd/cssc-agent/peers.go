@@ -152,7 +152,8 @@ func (p peers) ListKeys(ctx context.Context) ([]levels.KeyView, error) {
 func keyViews(report serfcmm.KeyReport) []levels.KeyView {
 	var keys, primaries []string
 	for _, holder := range report.Nodes {
-		keys, primaries = append(keys, holder.Keys...), append(primaries, holder.Keys[:min(len(holder.Keys), 1)]...)
+		keys = append(keys, holder.Keys...)
+		primaries = append(primaries, holder.Keys[:min(len(holder.Keys), 1)]...)
 	}
 
 	return lists.Map(lists.AppendNew(lists.Union(primaries), lists.Union(keys)...), func(key string) levels.KeyView {
@@ -161,7 +162,8 @@ func keyViews(report serfcmm.KeyReport) []levels.KeyView {
 			if at := slices.Index(holder.Keys, key); at < 0 {
 				view.Missing = append(view.Missing, holder.Node)
 			} else {
-				view.Nodes, view.Primary = append(view.Nodes, holder.Node), view.Primary || at == 0
+				view.Nodes = append(view.Nodes, holder.Node)
+				view.Primary = view.Primary || at == 0
 			}
 		}
 		slices.Sort(view.Nodes)

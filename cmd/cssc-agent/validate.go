@@ -35,7 +35,8 @@ func validationTime(ctx context.Context, changed int) time.Duration {
 
 // ValidateResources runs "cssc-resource validate" as a service, since agents need what the sandbox of this process hides.
 func (f configFiles) ValidateResources(ctx context.Context, c config.Config, changed []string) ([]config.Problem, error) {
-	unit, limit := names.ValidatePrefix+rand.Text()[:8]+".service", validationTime(ctx, len(changed))
+	unit := names.ValidatePrefix + rand.Text()[:8] + ".service"
+	limit := validationTime(ctx, len(changed))
 	request := resource.Validation{Config: c, Changed: changed, Timeout: limit}
 	return askProgram[[]config.Problem](ctx, f.system, [2]string{names.ResourceProgram, "validate"}, request, units.Transient{
 		Unit: unit, Description: "Resource check for cssc apply", Timeout: limit + 2*agentsTimeout, RunDir: f.runDir,

@@ -193,17 +193,30 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 	if options.WatchdogInterval, err = daemon.SdWatchdogEnabled(false); err != nil {
 		n.log.WarnContext(ctx, "watchdog not usable", "error", err)
 	}
-	options.Journal, options.Load, options.Digest = handler, load, func() string { return config.Digest(s.configDir) }
+	options.Journal = handler
+	options.Load = load
+	options.Digest = func() string { return config.Digest(s.configDir) }
 	source := endpointSource{&n.backend, n}
 	n.endpointServer = endpoints.New(endpoints.Options{Source: source, Groups: source, Log: n.log})
 	files := configFiles{s.configDir, n.peerNode.Load, func() []netip.Addr { return n.backend.MigratingAddresses() }, n.system, s.runDir}
-	p, foreign := &options.Ports, units.Foreign{System: n.system}
-	p.Bus, p.Endpoints, p.Groups = &busAdapter{n.server, n.endpointServer}, n.endpointServer, groupPorts{n, s, &options}
-	p.Files, p.AskAt, p.Programs = files, askAt, watchPrograms(s, n.system)
+	p := &options.Ports
+	foreign := units.Foreign{System: n.system}
+	p.Bus = &busAdapter{n.server, n.endpointServer}
+	p.Endpoints = n.endpointServer
+	p.Groups = groupPorts{n, s, &options}
+	p.Files = files
+	p.AskAt = askAt
+	p.Programs = watchPrograms(s, n.system)
 	p.Notify = notifier{sdnotify.New(os.Getenv("NOTIFY_SOCKET")), n.machine}
-	p.Fence, p.Watchdog = fenceUnits{n.system, s.runDir}, watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()}
-	p.OldTools, p.OldProcesses, p.Balanced, p.Migration = foreign, foreign, foreign.VirtualServices, state
-	p.Connect, p.RunsHook, p.Loopback = connect, runsHook, ifaddr.LoopbackCopies
+	p.Fence = fenceUnits{n.system, s.runDir}
+	p.Watchdog = watchdog.Node{RunDir: s.runDir, StateDir: s.stateDir, Boot: watchdog.BootID()}
+	p.OldTools = foreign
+	p.OldProcesses = foreign
+	p.Balanced = foreign.VirtualServices
+	p.Migration = state
+	p.Connect = connect
+	p.RunsHook = runsHook
+	p.Loopback = ifaddr.LoopbackCopies
 	p.MarkRetired = markerAt(filepath.Join(s.stateDir, names.RetiredName))
 	p.MarkMoving = markerAt(filepath.Join(s.runDir, names.MovingName))
 	p.OldFiles = func(path string) []byte {
@@ -229,7 +242,8 @@ func markerAt(path string) func(exists bool) error {
 func (n *node) wireGroup(s settings, now *config.Config, incarnation string) (agent.Options, *store.Store, error) {
 	alerts := alertRunner{units.AlertRunner{Address: s.bus, RunDir: s.runDir}, n.machine}
 	files := roleFiles{units.RoleFiles{RunDir: s.runDir, Group: n.group}, n.machine}
-	s.runDir, s.stateDir = names.DirOf(n.group, s.runDir), names.DirOf(n.group, s.stateDir)
+	s.runDir = names.DirOf(n.group, s.runDir)
+	s.stateDir = names.DirOf(n.group, s.stateDir)
 	known := cmp.Or(now, &config.Config{})
 	state := store.New(store.Options{
 		RunDir: s.runDir, StateDir: s.stateDir, Incarnation: incarnation, Machine: machineName(), HistoryRuns: known.Limits.HistoryRuns,

@@ -38,7 +38,8 @@ func (a *systemAuthorities) current() *x509.CertPool {
 	defer a.mutex.Unlock()
 	files := regularFiles(systemAuthorityFiles())
 	if a.pool == nil || !maps.Equal(files, a.files) {
-		a.files, a.pool = files, x509.NewCertPool()
+		a.files = files
+		a.pool = x509.NewCertPool()
 		for version, path := range files {
 			text, err := readAuthorityFile(path)
 			if err != nil {

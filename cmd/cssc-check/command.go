@@ -53,7 +53,8 @@ func checkCommand(ctx context.Context, check config.HealthCheck, groups *control
 		return err
 	}
 	defer func() { _ = output.Close() }()
-	cmd.Stdout, cmd.Stderr = input, input
+	cmd.Stdout = input
+	cmd.Stderr = input
 	group.attach(cmd.SysProcAttr)
 	err = cmd.Start()
 	_ = input.Close()
@@ -91,7 +92,9 @@ func rootCause(err error) error {
 
 // awaitCommand waits until the command exits or ctx ends, and kills all its processes in both cases.
 func awaitCommand(ctx context.Context, cmd *exec.Cmd, group *controlGroup) error {
-	pid, exited, reaped := cmd.Process.Pid, make(chan struct{}), make(chan error, 1)
+	pid := cmd.Process.Pid
+	exited := make(chan struct{})
+	reaped := make(chan error, 1)
 	killed := make(chan struct{})
 	go func() {
 		awaitExit(pid)

@@ -100,7 +100,8 @@ func (g *controlGroups) create(check string) (*controlGroup, error) {
 // attach makes the process begin in the group.
 func (g *controlGroup) attach(attributes *syscall.SysProcAttr) {
 	if g != nil {
-		attributes.UseCgroupFD, attributes.CgroupFD = true, int(g.dir.Fd())
+		attributes.UseCgroupFD = true
+		attributes.CgroupFD = int(g.dir.Fd())
 	}
 }
 

@@ -39,7 +39,8 @@ func (w *linkWatch) subscribe() error {
 	if err := unix.Bind(socket, &unix.SockaddrNetlink{Family: unix.AF_NETLINK, Groups: unix.RTMGRP_LINK}); err != nil {
 		return errors.Join(err, unix.Close(socket))
 	}
-	w.events, w.changed = os.NewFile(uintptr(socket), "netlink"), make(chan struct{}, 1)
+	w.events = os.NewFile(uintptr(socket), "netlink")
+	w.changed = make(chan struct{}, 1)
 	w.reader.Go(func() {
 		for buffer := make([]byte, 1); ; { // the content is not needed, so an overrun loses nothing either
 			if _, err := w.events.Read(buffer); errors.Is(err, os.ErrClosed) {

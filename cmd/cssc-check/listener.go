@@ -77,7 +77,8 @@ func socketOwner(inode string) listener {
 		}
 		name, _ := os.ReadFile(dir + "/comm")
 		groups, _ := os.ReadFile(dir + "/cgroup")
-		found.process, found.unit = fmt.Sprintf("process %s (%s)", filepath.Base(dir), plainText(string(name))), unitOfGroup(string(groups))
+		found.process = fmt.Sprintf("process %s (%s)", filepath.Base(dir), plainText(string(name)))
+		found.unit = unitOfGroup(string(groups))
 
 		break
 	}

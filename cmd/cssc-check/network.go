@@ -130,9 +130,13 @@ func checkPing(ctx context.Context, check config.HealthCheck) error {
 	if err != nil {
 		return networkError(check, err)
 	}
-	network, request, reply := "ip4:1", icmp.Type(ipv4.ICMPTypeEcho), icmp.Type(ipv4.ICMPTypeEchoReply)
+	network := "ip4:1"
+	request := icmp.Type(ipv4.ICMPTypeEcho)
+	reply := icmp.Type(ipv4.ICMPTypeEchoReply)
 	if addresses[0].IP.To4() == nil {
-		network, request, reply = "ip6:58", ipv6.ICMPTypeEchoRequest, ipv6.ICMPTypeEchoReply
+		network = "ip6:58"
+		request = ipv6.ICMPTypeEchoRequest
+		reply = ipv6.ICMPTypeEchoReply
 	}
 	conn, err := net.DialIP(network, nil, &addresses[0])
 	if err != nil {

@@ -60,7 +60,8 @@ func (h *host) watchPort(ctx context.Context, order checkwire.Order, report func
 		if w.hasLink && w.socket == nil {
 			result = checkwire.Result{State: levels.CheckPassing, Untested: true}
 		}
-		result.ID, result.Interface = order.ID, w.link.found
+		result.ID = order.ID
+		result.Interface = w.link.found
 		report(result)
 		w.save()
 		w.link.wait(ctx, w.check, time.After(pause), w.hasLink)
@@ -71,7 +72,9 @@ func (h *host) watchPort(ctx context.Context, order checkwire.Order, report func
 // followLink makes a survey due if the link has come or gone.
 func (w *portWatch) followLink() {
 	if w.link.hasFlipped {
-		w.link.hasFlipped, w.surveyAt, w.surveyDelay = false, time.Time{}, 0
+		w.link.hasFlipped = false
+		w.surveyAt = time.Time{}
+		w.surveyDelay = 0
 		w.machine.SetCarrier(false)
 	}
 }
@@ -82,17 +85,20 @@ func (w *portWatch) survey() {
 		return
 	}
 	w.surveyDelay = min(max(2*w.surveyDelay, firstSurveyDelay), maxSurveyDelay)
-	w.surveyAt, w.hasLink = time.Now().Add(w.surveyDelay), w.link.check(w.check) == nil
+	w.surveyAt = time.Now().Add(w.surveyDelay)
+	w.hasLink = w.link.check(w.check) == nil
 	if w.hasLink {
 		w.socket = w.socket.renew(w.link.name(w.check), &w.check, w.rateDir)
 	}
 	if w.socket != nil { // an answer from before a new carrier must not count after it
 		w.socket.receive(w.hear)
 	}
-	if w.machine.SetCarrier(w.hasLink && w.socket != nil); !w.hasLink || w.socket == nil {
+	w.machine.SetCarrier(w.hasLink && w.socket != nil)
+	if !w.hasLink || w.socket == nil {
 		return
 	}
-	if w.machine.SetGateway(w.socket.gateway()); w.machine.NeedsMore() {
+	w.machine.SetGateway(w.socket.gateway())
+	if w.machine.NeedsMore() {
 		w.socket.listNeighbors(w.machine.Learn)
 	}
 }
@@ -113,11 +119,13 @@ func (w *portWatch) ask(ctx context.Context) time.Duration {
 		return w.machine.AnswerTime()
 	}
 	w.machine.Asked(question)
-	if w.link.wait(ctx, w.check, time.After(w.machine.AnswerTime()), true); w.link.hasFlipped {
+	w.link.wait(ctx, w.check, time.After(w.machine.AnswerTime()), true)
+	if w.link.hasFlipped {
 		return 0
 	}
 	w.socket.receive(w.hear)
-	before, pause := w.machine.Result(), w.machine.Settle()
+	before := w.machine.Result()
+	pause := w.machine.Settle()
 	if before.Failures < w.machine.Result().Failures { // the kernel may know further machines
 		w.surveyAt = time.Time{}
 	}

@@ -60,7 +60,8 @@ func (s *portSocket) renew(name string, check *config.HealthCheck, rateDir strin
 		s.close()
 		s = &portSocket{link: link, protocol: protocolOf(check.Network.Addr()), nobody: check.Network.Masked().Addr()}
 	}
-	if s.readAddresses(check.Ignored); len(s.own) == 0 || s.conn == nil && s.open(rateDir) != nil {
+	s.readAddresses(check.Ignored)
+	if len(s.own) == 0 || s.conn == nil && s.open(rateDir) != nil {
 		s.close()
 
 		return nil
@@ -110,7 +111,8 @@ func (s *portSocket) readAddresses(ofCluster []netip.Addr) {
 	if err != nil {
 		return
 	}
-	s.own, s.excluded = nil, map[netip.Addr]bool{s.nobody: true}
+	s.own = nil
+	s.excluded = map[netip.Addr]bool{s.nobody: true}
 	for _, ip := range ofCluster {
 		s.excluded[ip] = true
 	}

@@ -52,7 +52,9 @@ func (h *host) repeat(ctx context.Context, order checkwire.Order, report func(ch
 	defer probe.link.close()
 	for retryDelay := firstRetryDelay; ; {
 		if awaitStandIn(ctx, order, report) {
-			order.State, order.Output, order.Failure = levels.CheckUnknown, "", ""
+			order.State = levels.CheckUnknown
+			order.Output = ""
+			order.Failure = ""
 			v = verdict.New(order)
 			report(v.Result())
 		}
@@ -63,7 +65,8 @@ func (h *host) repeat(ctx context.Context, order checkwire.Order, report func(ch
 		before := v.Result().State
 		v.Step(next)
 		result := v.Result()
-		result.ExitStatus, result.Interface = probe.exitStatus, probe.link.found
+		result.ExitStatus = probe.exitStatus
+		result.Interface = probe.link.found
 		report(result)
 		if v.Result().State != before {
 			retryDelay = firstRetryDelay
@@ -96,7 +99,8 @@ func (h *host) attempt(ctx context.Context, order checkwire.Order, probe *prober
 	}
 	if next.Failure = probe.run(ctx); next.Failure != "" {
 		port, hasPort := checkwire.ProbedPort(order.Check)
-		next.Kind, next.HasBacklog = probe.kind, hasPort && probe.kind == "" && socketFor(port).hasBacklog
+		next.Kind = probe.kind
+		next.HasBacklog = hasPort && probe.kind == "" && socketFor(port).hasBacklog
 		h.inspectUnit(ctx, order, &next) // it may have been stopped during the attempt
 	}
 
@@ -115,16 +119,25 @@ func (h *host) inspectUnit(ctx context.Context, order checkwire.Order, into *ver
 	switch unit, err := h.unit(ctx, name); {
 	case err != nil:
 	case unit.ActiveState == "active" || unit.ActiveState == "reloading" || unit.ActiveState == "refreshing":
-		into.UnitStarted, into.IsReloading, into.CPUTime = time.Now().Add(-unit.Age), unit.ActiveState != "active", unit.CPUTime
-		into.IsOccupied, into.StartTime, into.StopTime = unit.IsOccupied, unit.StartTime, unit.StopTime
+		into.UnitStarted = time.Now().Add(-unit.Age)
+		into.IsReloading = unit.ActiveState != "active"
+		into.CPUTime = unit.CPUTime
+		into.IsOccupied = unit.IsOccupied
+		into.StartTime = unit.StartTime
+		into.StopTime = unit.StopTime
 	case strings.HasPrefix(unit.SubState, "auto-restart"):
-		into.Failure, into.UnitStarted, into.HasExited = name+" has exited and waits for its restart", time.Time{}, true
+		into.Failure = name + " has exited and waits for its restart"
+		into.UnitStarted = time.Time{}
+		into.HasExited = true
 	case unit.LoadState == "not-found" && !order.IsMember:
 		into.Failure = name + " does not exist; correct the unit of the check"
 	case unit.ActiveState == "failed" && !order.IsMember:
-		into.Failure, into.UnitStarted, into.HasExited = name+" has failed", time.Time{}, true
+		into.Failure = name + " has failed"
+		into.UnitStarted = time.Time{}
+		into.HasExited = true
 	default:
-		into.Idle, isChanging = name+" is "+unit.ActiveState, unit.ActiveState == "activating" || unit.ActiveState == "deactivating"
+		into.Idle = name + " is " + unit.ActiveState
+		isChanging = unit.ActiveState == "activating" || unit.ActiveState == "deactivating"
 	}
 
 	return isChanging
@@ -148,7 +161,9 @@ type prober struct {
 // run makes one attempt, and returns why it has failed, or "".
 func (p *prober) run(ctx context.Context) string {
 	err := p.test(ctx)
-	if p.exitStatus, p.kind = 0, kindOf(p.check, err); err == nil {
+	p.exitStatus = 0
+	p.kind = kindOf(p.check, err)
+	if err == nil {
 		return ""
 	}
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {

@@ -67,7 +67,8 @@ func (g *scriptGroups) start(ctx context.Context, check string, cmd *exec.Cmd) e
 		return err
 	}
 	defer func() { _ = dir.Close() }()
-	cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(dir.Fd())
+	cmd.SysProcAttr.UseCgroupFD = true
+	cmd.SysProcAttr.CgroupFD = int(dir.Fd())
 	if err = cmd.Start(); errors.Is(err, unix.EAGAIN) {
 		return fmt.Errorf("the scripts have too many processes; end them, see: systemctl status %s", names.ScriptsUnit)
 	}
@@ -102,7 +103,8 @@ func checkScript(ctx context.Context, check config.HealthCheck, groups *scriptGr
 	}
 	// The shell sets the mask for this process alone, and interprets a script without #!.
 	cmd.Args = append([]string{"sh", "-c", fmt.Sprintf(`umask %03o; exec "$@"`, scriptenv.Umask), "sh", cmd.Path}, cmd.Args[1:]...)
-	cmd.Path, cmd.SysProcAttr.Pdeathsig = "/bin/sh", syscall.SIGTERM
+	cmd.Path = "/bin/sh"
+	cmd.SysProcAttr.Pdeathsig = syscall.SIGTERM
 	cmd.Env = scriptenv.With(slices.DeleteFunc(cmd.Env, func(variable string) bool { return variable == commandLanguage })...)
 	if err := groups.start(ctx, check.Name, cmd); err != nil {
 		return fmt.Errorf("cannot run %s as %s: %w", check.Command[0], check.User, err)
@@ -116,7 +118,8 @@ func checkScript(ctx context.Context, check config.HealthCheck, groups *scriptGr
 
 // awaitScript waits until the script exits. At the timeout it ends the process group, which a daemon has left.
 func awaitScript(ctx context.Context, cmd *exec.Cmd, timeout time.Duration) error {
-	pid, exited := cmd.Process.Pid, make(chan struct{})
+	pid := cmd.Process.Pid
+	exited := make(chan struct{})
 	go func() {
 		awaitExit(pid)
 		close(exited)

@@ -31,7 +31,8 @@ func serve(ctx context.Context, listener net.Listener, h *host) {
 	defer tasks.Wait()
 	defer cancel()
 	defer func() { _ = listener.Close() }()
-	accepted, ended := make(chan net.Conn), make(chan struct{})
+	accepted := make(chan net.Conn)
+	ended := make(chan struct{})
 	tasks.Go(func() {
 		defer cancel()
 		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
@@ -45,13 +46,15 @@ func serve(ctx context.Context, listener net.Listener, h *host) {
 	for clients := 0; ; {
 		select {
 		case conn := <-accepted:
-			clients, unused = clients+1, nil
+			clients = clients + 1
+			unused = nil
 			tasks.Go(func() {
 				serveClient(ctx, conn, h)
 				async.Send(ctx.Done(), ended, struct{}{})
 			})
 		case <-ended:
-			if clients--; clients == 0 {
+			clients--
+			if clients == 0 {
 				return
 			}
 		case <-time.After(untilNext(watchdogInterval)):

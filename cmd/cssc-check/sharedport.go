@@ -51,7 +51,8 @@ func (p *sharedPorts) run(ctx context.Context, order checkwire.Order, report fun
 		case <-surveys.C:
 			if port := portOf(&order.Check); port != "" && port != user.port {
 				p.leave(user)()
-				user.port, user.order.State = port, ""
+				user.port = port
+				user.order.State = ""
 				p.join(context.WithoutCancel(ctx), user, watch)()
 			}
 		}
@@ -83,7 +84,8 @@ func (p *sharedPorts) join(ctx context.Context, user *portUser, watch watchFunc)
 	for _, other := range before.users {
 		order.Check.Ignored = slices.Concat(order.Check.Ignored, other.order.Check.Ignored)
 		if other.order.Check.Name < order.Check.Name { // the same on each node and after each boot
-			order.Check.Name, order.Check.Network = other.order.Check.Name, other.order.Check.Network
+			order.Check.Name = other.order.Check.Name
+			order.Check.Network = other.order.Check.Network
 		}
 	}
 	order.State = cmp.Or(before.state, order.State)
@@ -93,7 +95,8 @@ func (p *sharedPorts) join(ctx context.Context, user *portUser, watch watchFunc)
 		cancel()
 		running.Wait()
 	}}
-	p.watches[user.port], before.users = next, nil
+	p.watches[user.port] = next
+	before.users = nil
 	running.Go(func() {
 		watch(ctx, order, func(result checkwire.Result) {
 			p.mu.Lock()

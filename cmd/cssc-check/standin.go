@@ -134,13 +134,16 @@ func (h *host) watchStandIn(ctx context.Context, order checkwire.Order, report f
 	if held, err := holdPIDFile(vrrpPIDFile, 0o644); err == nil {
 		defer releasePIDFile(held, vrrpPIDFile)
 	}
-	v, wasInstalled, isStopMeant := verdict.New(order), false, false
+	v := verdict.New(order)
+	wasInstalled := false
+	isStopMeant := false
 	for last := (standInState{}); ctx.Err() == nil; async.Sleep(ctx, order.Check.Interval) {
 		// The removal of its package stops keepalived too. That stop is undone, unless one was seen while no package was being changed.
 		now := readStandIn(standInFile)
 		isSettled := now.isRunning || packagelock.Activity("/") == levels.PackagesIdle
 		if _, err := os.Stat(keepalivedProgram); err == nil {
-			if wasInstalled = true; isSettled {
+			wasInstalled = true
+			if isSettled {
 				isStopMeant = !now.isRunning
 			}
 		} else if wasInstalled && !isStopMeant {
@@ -148,7 +151,8 @@ func (h *host) watchStandIn(ctx context.Context, order checkwire.Order, report f
 		}
 		v.Step(verdict.Attempt{At: time.Now(), Failure: now.failureAfter(last)})
 		result := v.Result()
-		if last = now; !now.isRunning { // it may have been restarted before
+		last = now
+		if !now.isRunning { // it may have been restarted before
 			result.Output = stoppedText
 		}
 		report(result)
@@ -212,10 +216,13 @@ func awaitStandIn(ctx context.Context, order checkwire.Order, report func(checkw
 			break
 		}
 		result := checkwire.Result{ID: order.ID, State: levels.CheckIdle, Output: "keepalived is stopped"}
-		if hasWaited = true; state.startedAt.IsZero() {
-			result.State, result.Output = levels.CheckUnknown, "waiting for "+names.StandInUnit
+		hasWaited = true
+		if state.startedAt.IsZero() {
+			result.State = levels.CheckUnknown
+			result.Output = "waiting for " + names.StandInUnit
 		}
-		if report(result); !async.Sleep(ctx, standInPollInterval) {
+		report(result)
+		if !async.Sleep(ctx, standInPollInterval) {
 			break
 		}
 	}

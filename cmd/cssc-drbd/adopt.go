@@ -27,7 +27,8 @@ func adoptCommand() *cobra.Command {
 			if c.Name, err = parseName(args[0]); err != nil {
 				return err
 			}
-			c.Mount, c.Group = cleanPath(c.Mount), s.group
+			c.Mount = cleanPath(c.Mount)
+			c.Group = s.group
 
 			return s.adopt(ctx, &c, mayOverwrite)
 		}),

@@ -72,9 +72,12 @@ func (s *supervisor) audit(ctx context.Context) (*resource, error) {
 	if err != nil {
 		err = fmt.Errorf("drbdadm rejects its files: %w", err)
 		found.unreadable = err.Error()
-	} else if found = (findings{unsafe: r.findUnsafe(ctx)}); !isOwnAddress(ctx, r.local.Addr()) {
-		found.stale = fmt.Sprintf("this node lacks its address for replication, %s; if that has changed, run on both nodes: cssc-drbd relink %s",
-			r.local.Addr(), s.name)
+	} else {
+		found = (findings{unsafe: r.findUnsafe(ctx)})
+		if !isOwnAddress(ctx, r.local.Addr()) {
+			found.stale = fmt.Sprintf("this node lacks its address for replication, %s; if that has changed, run on both nodes: cssc-drbd relink %s",
+				r.local.Addr(), s.name)
+		}
 	}
 	if last := s.found.Swap(&found); found.unsafe != "" && found.unsafe != last.unsafe {
 		s.log.ErrorContext(ctx, "a setting is unsafe, so this node keeps no standby in sync", "reason", found.unsafe)

@@ -29,7 +29,8 @@ func (s *supervisor) openCall() (*dbusapi.Invocation, *levels.Status) {
 		s.call.CompareAndSwap(call, nil)
 		call = nil
 	default:
-		s.calledTerm, s.isHandover = uint64(call.Info.Term), call.Sequence == levels.Promote && !call.Failover
+		s.calledTerm = uint64(call.Info.Term)
+		s.isHandover = call.Sequence == levels.Promote && !call.Failover
 	}
 
 	return call, status
@@ -59,11 +60,14 @@ func (s *supervisor) answer(ctx context.Context, call *dbusapi.Invocation, f *mi
 		isServing := f.IsPrimary && f.Disk == mirror.UpToDate && !f.IsFrozen && !f.IsReleasing
 		isDone = isServing || s.machine.CannotPromote()
 	case !f.IsPrimary || !f.MustRelease:
-		isDone, problem = true, ""
+		isDone = true
+		problem = ""
 	case s.machine.IsStalled():
-		isDone, problem = true, s.stalled()
+		isDone = true
+		problem = s.stalled()
 	default:
-		isDone, problem = s.releaseFailure != "" && s.releasedFor == call, s.releaseFailure
+		isDone = s.releaseFailure != "" && s.releasedFor == call
+		problem = s.releaseFailure
 	}
 	if isDone {
 		s.call.CompareAndSwap(call, nil)
@@ -82,8 +86,12 @@ func (s *supervisor) beginRelease(ctx context.Context, call *dbusapi.Invocation)
 	if call != nil && call.Sequence == levels.Demote && s.mayServe() {
 		stops = remainingStops(s.status.Load())
 	}
-	result, minor, mountPoint := make(chan error, 1), s.resource.minor, s.config.Mount
-	s.release, s.releasedFor, s.releaseFailure = result, call, ""
+	result := make(chan error, 1)
+	minor := s.resource.minor
+	mountPoint := s.config.Mount
+	s.release = result
+	s.releasedFor = call
+	s.releaseFailure = ""
 	go func() {
 		defer async.Wake(s.wake)
 		_ = execute(ctx, stops...) // the agent tries again, and reports a failure
@@ -95,8 +103,10 @@ func (s *supervisor) beginRelease(ctx context.Context, call *dbusapi.Invocation)
 func (s *supervisor) followRelease(ctx context.Context) bool {
 	select {
 	case err := <-s.release:
-		if s.release = nil; err != nil {
-			s.releaseFailure, s.busy = err.Error(), err.Error()
+		s.release = nil
+		if err != nil {
+			s.releaseFailure = err.Error()
+			s.busy = err.Error()
 			s.log.ErrorContext(ctx, "cannot demote", "error", err)
 		}
 	default:
@@ -119,7 +129,8 @@ func remainingStops(status *levels.Status) (commands [][]string) {
 			continue
 		}
 		if service.Target != last {
-			last, commands = service.Target, append(commands, systemctl("stop", "--"))
+			last = service.Target
+			commands = append(commands, systemctl("stop", "--"))
 		}
 		commands[len(commands)-1] = append(commands[len(commands)-1], service.Unit)
 	}

@@ -78,24 +78,32 @@ func parseState(text string, minor int) (s state, err error) {
 	if i < 0 || entries[i][2] == "Unconfigured" {
 		return s, nil
 	}
-	connection, details := entries[i][2], detailsPattern.FindStringSubmatch(entries[i][3])
+	connection := entries[i][2]
+	details := detailsPattern.FindStringSubmatch(entries[i][3])
 	if details == nil {
 		return s, fmt.Errorf("%s has an unknown format: %q", statePath, entries[i][0])
 	}
 	disks := map[string]mirror.Disk{
 		"Inconsistent": mirror.Inconsistent, "Outdated": mirror.Outdated, "Consistent": mirror.Consistent, "UpToDate": mirror.UpToDate,
 	}
-	s.IsPrimary, s.IsPeerPrimary, s.Disk, s.IsFrozen = details[1] == "Primary", details[2] == "Primary", disks[details[3]], details[5] == "s"
+	s.IsPrimary = details[1] == "Primary"
+	s.IsPeerPrimary = details[2] == "Primary"
+	s.Disk = disks[details[3]]
+	s.IsFrozen = details[5] == "s"
 	switch {
 	case connection == "StandAlone":
 	case details[2] == "Unknown": // the kernel knows the peer's role exactly while it is connected
 		s.Link = mirror.LinkWaiting
 	default:
-		s.Link, s.PeerDisk = mirror.LinkUp, disks[details[4]]
+		s.Link = mirror.LinkUp
+		s.PeerDisk = disks[details[4]]
 	}
-	s.isTarget, s.percent = s.Link == mirror.LinkUp && s.Disk < mirror.UpToDate && s.PeerDisk == mirror.UpToDate, details[10]
+	s.isTarget = s.Link == mirror.LinkUp && s.Disk < mirror.UpToDate && s.PeerDisk == mirror.UpToDate
+	s.percent = details[10]
 	s.isDetaching = details[3] == "Failed"
-	s.sent, s.counters, s.isBusy = details[6], details[7], details[8] != "0" && s.Disk != mirror.Diskless
+	s.sent = details[6]
+	s.counters = details[7]
+	s.isBusy = details[8] != "0" && s.Disk != mirror.Diskless
 	kibibytes, err := strconv.ParseInt(details[9], 10, 64)
 	s.outOfSync = kibibytes << 10
 
@@ -119,7 +127,8 @@ func watchKernel(ctx context.Context, changed func()) {
 // perform performs the actions that concern neither the agent nor the file system. Those of a failover use drbdsetup, which
 // reads no configuration.
 func (r *resource) perform(ctx context.Context, action mirror.Action) error {
-	name, minor := r.name.String(), strconv.Itoa(r.minor)
+	name := r.name.String()
+	minor := strconv.Itoa(r.minor)
 	switch action { //nolint:exhaustive // see above
 	case mirror.Mark:
 		return writeFile(r.name.markPath(), "", publicMode)

@@ -44,7 +44,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 func output(ctx context.Context, args ...string) (string, error) {
 	var stderr bytes.Buffer
 	command := exec.CommandContext(ctx, args[0], args[1:]...)
-	command.Stderr, command.Env = &stderr, append(os.Environ(), names.GroupVariable+"=") // only the disk selects a group
+	command.Stderr = &stderr
+	command.Env = append(os.Environ(), names.GroupVariable+"=") // only the disk selects a group
 	stdout, err := command.Output()
 	if err != nil {
 		said := secretPattern.ReplaceAllString(stderr.String()+"\n"+string(stdout), "$1 [left out]")

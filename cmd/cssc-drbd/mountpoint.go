@@ -92,7 +92,8 @@ func protect(mount string, isOn bool) (err error) {
 	if err != nil {
 		return err
 	}
-	if flags &^= immutableFlag; isOn {
+	flags &^= immutableFlag
+	if isOn {
 		flags |= immutableFlag
 	}
 

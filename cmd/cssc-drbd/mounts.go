@@ -158,7 +158,8 @@ func (n *namespace) unmount(minor int, isWhole bool, flags int) error {
 // withoutCovers omits the mounts that hide a whole mount of the device, and those on them. A sandbox must keep them, as for
 // ProtectHome=, and the kernel removes the device's mount from beneath them.
 func withoutCovers(mounts []mount, minor int) (rest []mount) {
-	byID, isCover := map[int]mount{}, map[int]bool{}
+	byID := map[int]mount{}
+	isCover := map[int]bool{}
 	for _, m := range slices.Backward(mounts) {
 		parent := byID[m.Parent]
 		hidesParent := parent != nil && isOf(parent, minor) && parent.Mountpoint == m.Mountpoint

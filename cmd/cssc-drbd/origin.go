@@ -32,7 +32,8 @@ func (o *origin) isRestored(view *levels.ReplicationView) bool {
 	if view == nil || view.Voter == "" {
 		return false
 	}
-	if o.present = view.Voter + "\n"; view.RestoredMaster {
+	o.present = view.Voter + "\n"
+	if view.RestoredMaster {
 		o.present += o.boot
 	} else if o.saved == "" {
 		_ = o.save() // a full root disk must not stop the replication; the next step tries again

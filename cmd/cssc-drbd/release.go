@@ -56,7 +56,8 @@ func releaseDevice(ctx context.Context, log *slog.Logger, minor int, mountPoint 
 		mayEnd := unmountErr == nil || slices.ContainsFunc(users, func(pid int) bool { return pid > 1 })
 		isWriting := kernel.isBusy || kernel.IsFrozen || kernel.progress() != last.progress()
 		// Long after the write-back, they are those of a holder that nobody can end, such as an overlay.
-		if last = kernel; mayEnd && isWriting && (r.syncedAt.IsZero() || time.Since(r.syncedAt) < busyLimit) {
+		last = kernel
+		if mayEnd && isWriting && (r.syncedAt.IsZero() || time.Since(r.syncedAt) < busyLimit) {
 			movedAt = time.Now()
 		} else if time.Since(movedAt) > busyLimit && time.Since(r.syncedAt) > busyLimit {
 			writeBack(minor) // a shutdown continues all the same
@@ -85,7 +86,8 @@ func (r *releasing) vacate(ctx context.Context) (users []int, err error) {
 		if isRenewed {
 			_ = own.unmount(r.minor, true, unix.MNT_DETACH) // the next new user repeats it
 		}
-		if r.end(ctx, users); slices.Equal(users, []int{1}) {
+		r.end(ctx, users)
+		if slices.Equal(users, []int{1}) {
 			err = unix.EBUSY
 		}
 

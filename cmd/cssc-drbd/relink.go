@@ -91,7 +91,8 @@ var addressPattern = regexp.MustCompile(`(?m)^( +(?:address|floating) +)\w+ (\S+
 // withLink returns the definition with other addresses.
 func (r *resource) withLink(l *link) string {
 	return addressPattern.ReplaceAllStringFunc(r.text, func(line string) string {
-		parts, address := addressPattern.FindStringSubmatch(line), l.Remote
+		parts := addressPattern.FindStringSubmatch(line)
+		address := l.Remote
 		if parts[2] == r.local.String() {
 			address = l.Local
 		}

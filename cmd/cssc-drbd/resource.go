@@ -100,7 +100,8 @@ var (
 // parseResource takes the options from the commands that would set the resource up, because only those have the inherited ones.
 func parseResource(name diskName, text, commands string) (*resource, error) {
 	unescape := func(word string) string { return escapePattern.ReplaceAllString(word, "$1") }
-	attach, connect := attachPattern.FindAllStringSubmatch(commands, -1), connectPattern.FindStringSubmatch(commands)
+	attach := attachPattern.FindAllStringSubmatch(commands, -1)
+	connect := connectPattern.FindStringSubmatch(commands)
 	if len(attach) != 1 || connect == nil || strings.Contains(text, "stacked-on-top-of") || strings.Contains(text, "proxy on") {
 		return nil, fmt.Errorf("the resource %s is not supported; want DRBD 8.4 with one volume on two hosts; see: drbdadm dump %[1]s", name)
 	}

@@ -40,7 +40,8 @@ func salvageCommand() *cobra.Command {
 
 // salvage repairs the file system before anything mounts it: a resync copies blocks by their position, so it has parts of two ages.
 func (s *session) salvage(ctx context.Context, c *config, r *resource) error {
-	minor, device := strconv.Itoa(r.minor), devicePath(r.minor)
+	minor := strconv.Itoa(r.minor)
+	device := devicePath(r.minor)
 	if err := execute(ctx, systemctl("stop", r.name.unit())); err != nil {
 		return err
 	}
@@ -60,7 +61,8 @@ func (s *session) salvage(ctx context.Context, c *config, r *resource) error {
 	if err := r.withPermit(ctx, drbdsetup("primary", minor, "--force")); err != nil {
 		return err
 	}
-	repair.Stdout, repair.Stderr = s.command.OutOrStdout(), s.command.ErrOrStderr()
+	repair.Stdout = s.command.OutOrStdout()
+	repair.Stderr = s.command.ErrOrStderr()
 	const corrected = 1 // the exit status of e2fsck
 	if err := repair.Run(); err != nil && (isXFS || repair.ProcessState.ExitCode() != corrected) {
 		ctx = context.WithoutCancel(ctx)

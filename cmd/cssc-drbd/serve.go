@@ -204,9 +204,12 @@ func (s *supervisor) observe(ctx context.Context, call *dbusapi.Invocation, stat
 		IsRestored: s.origin.isRestored(status.ReplicationOf(s.name.component())), IsPeerKept: mayExist(s.name.keepPeerPath()),
 		IsUnshared: mayExist(s.name.unsharedPath()),
 	}
-	facts.IsHandover, facts.MustRelease = s.isHandover && s.calledTerm == facts.Term, s.mustRelease(call, status)
+	facts.IsHandover = s.isHandover && s.calledTerm == facts.Term
+	facts.MustRelease = s.mustRelease(call, status)
 	kernel, err := readState(s.resource.minor)
-	facts.Kernel, facts.IsDiskBusy, facts.DiskProgress = kernel.Kernel, kernel.isBusy, kernel.counters
+	facts.Kernel = kernel.Kernel
+	facts.IsDiskBusy = kernel.isBusy
+	facts.DiskProgress = kernel.counters
 	if !facts.IsPrimary || facts.Term != 0 && facts.Disk == mirror.UpToDate {
 		s.busy = "" // a master that keeps its role has reported it in its answer
 	}
@@ -220,14 +223,16 @@ func viewOf(status *levels.Status, c *config) mirror.View {
 		IsPeerAlive: slices.ContainsFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == c.Peer && n.Alive }),
 	}
 	if status.Master == status.Node {
-		view.Term, view.IsDataChosen = uint64(status.Term), status.DataChosen
+		view.Term = uint64(status.Term)
+		view.IsDataChosen = status.DataChosen
 	}
 	if replication := status.ReplicationOf(c.Name.component()); replication != nil {
 		view.Set = setOf(replication.Members(), status.Node, c.Peer)
 		view.IsRestoredMaster = replication.RestoredMaster
 		for _, replica := range replication.Replicas {
 			if replica.Node == c.Peer {
-				view.IsPeerSetUp, view.IsPeerDamaged = replica.State != "", strings.HasSuffix(replica.State, damagedSuffix)
+				view.IsPeerSetUp = replica.State != ""
+				view.IsPeerDamaged = strings.HasSuffix(replica.State, damagedSuffix)
 				view.IsPeerServing = strings.HasPrefix(replica.State, primaryState)
 			}
 		}

@@ -64,7 +64,9 @@ func setupCommand() *cobra.Command {
 			if d.Name, err = parseName(args[0]); err != nil {
 				return err
 			}
-			d.device, d.Mount, d.Group = args[1], cleanPath(d.Mount), s.group
+			d.device = args[1]
+			d.Mount = cleanPath(d.Mount)
+			d.Group = s.group
 
 			return s.setUp(ctx, &d)
 		}),
@@ -225,7 +227,8 @@ func (s *session) newLink(ctx context.Context, d *newDisk) (*link, error) {
 
 // resolve sets the two ends of the link.
 func (s *session) resolve(ctx context.Context, l *link, e *ends, peer levels.NodeID, defaultPort uint16) error {
-	hosts, port := replicated.HostsOf(s.status), cmp.Or(e.port, defaultPort)
+	hosts := replicated.HostsOf(s.status)
+	port := cmp.Or(e.port, defaultPort)
 	resolve := func(host string) (netip.AddrPort, error) {
 		addresses, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 		if err != nil {

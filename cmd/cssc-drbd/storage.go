@@ -66,7 +66,8 @@ func (s *storage) examine(ctx context.Context) (data content, room int64, err er
 	if data.size < minSize {
 		return data, 0, fmt.Errorf("%s has %d bytes; want at least 16 MiB", s.device, data.size)
 	}
-	if room = data.size / block * block; s.metadata == "" {
+	room = data.size / block * block
+	if s.metadata == "" {
 		return data, room - metadataSize(data.size), nil
 	}
 	meta, err := examineDevice(ctx, s.metadata)
@@ -154,7 +155,8 @@ func examineDevice(ctx context.Context, path string) (content, error) {
 	if err != nil {
 		return content{}, err
 	}
-	head, tail := make([]byte, min(edge, size)), make([]byte, min(edge, size))
+	head := make([]byte, min(edge, size))
+	tail := make([]byte, min(edge, size))
 	_, headErr := file.ReadAt(head, 0)
 	_, tailErr := file.ReadAt(tail, size-int64(len(tail)))
 	if err = errors.Join(headErr, tailErr, file.Close()); err != nil {

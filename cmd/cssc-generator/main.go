@@ -97,7 +97,8 @@ func groupFiles(
 	addresses, resources, members := generatedUnits(loaded)
 	listed := units.Listed(activeconfig.Services(loaded))
 	listed.Foreign = foreign
-	ranges, installed := units.LevelRangesOf(loaded.Levels), listed.Scan(root, members...)
+	ranges := units.LevelRangesOf(loaded.Levels)
+	installed := listed.Scan(root, members...)
 	generated := units.Generate(ranges, installed)
 	for _, finding := range generated.Findings {
 		_, _ = fmt.Fprintf(warn, "cssc-generator: %s\n", finding)

@@ -91,7 +91,8 @@ func (f *feeder) run(ctx context.Context) {
 // step steps the keeper, reports what has changed, and returns the time until the next step.
 func (f *feeder) step() time.Duration {
 	action, err := f.keeper.Step()
-	state, now := f.keeper.State(), f.system.now()
+	state := f.keeper.State()
+	now := f.system.now()
 	if state.Term != f.armedTerm {
 		kind := msgWatchdogArmed
 		if state.Term == 0 {
@@ -106,7 +107,9 @@ func (f *feeder) step() time.Duration {
 		f.lastError = err.Error()
 		f.system.log(msgWatchdogFailed, field{"error", f.lastError})
 	case err == nil && action != watchdog.Starve:
-		f.fedAt, f.hasWarned, f.lastError = now, false, ""
+		f.fedAt = now
+		f.hasWarned = false
+		f.lastError = ""
 	case !f.hasWarned && now-f.fedAt >= int64(state.Timeout/2):
 		f.hasWarned = true
 		f.system.log(msgWatchdogStarves, field{"device", state.Device}, field{"timeout", state.Timeout.String()},
@@ -177,7 +180,8 @@ func checkSystemd(ctx context.Context, device string) error {
 
 // leave disarms the device at a shutdown in which systemd has stopped the members after the agent, which could not release the lease.
 func (f *feeder) leave(ctx context.Context) {
-	if _, _ = f.keeper.Step(); f.keeper.State().Device == "" {
+	_, _ = f.keeper.Step()
+	if f.keeper.State().Device == "" {
 		return
 	}
 	f.store.notify.Send("EXTEND_TIMEOUT_USEC=" + signed((queryTimeout + 2*markTimeout).Microseconds()))

@@ -191,7 +191,8 @@ func (g *guard) check() int64 {
 // agent records a lease up to 0.6 of its length after its start, and the guard must act after 0.89. A lease that follows
 // another begins after the last reading, so its time to act comes later.
 func (g *guard) nextReading(now int64) int64 {
-	r, next := g.lastRecord, now+int64(g.pingInterval)
+	r := g.lastRecord
+	next := now + int64(g.pingInterval)
 	if now < r.StopAt {
 		next = min(next, r.StopAt)
 	}
@@ -229,7 +230,8 @@ func (g *guard) readLease() {
 			g.host.log(msgLeaseRecorded, field{"term", number(record.Term)}, field{"held", boolean(record.Held)})
 		}
 		g.noteLeaseLength(record)
-		g.lastRecord, g.readError = record, ""
+		g.lastRecord = record
+		g.readError = ""
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, lease.ErrNone):
 		if g.lastRecord.Held { // the agent can neither renew nor release this lease
 			g.logReadError("the lease record was deleted")
@@ -245,6 +247,7 @@ func (g *guard) logReadError(why string) {
 	if why == g.readError && now < g.nextErrorLog {
 		return
 	}
-	g.readError, g.nextErrorLog = why, now+int64(logInterval)
+	g.readError = why
+	g.nextErrorLog = now + int64(logInterval)
 	g.host.log(msgLeaseUnreadable, field{"error", why}, field{"held", boolean(g.lastRecord.Held)})
 }

@@ -110,8 +110,14 @@ func (w *systemHost) read() (lease.Record, error) { return w.record.Inspect() }
 
 func (w *systemHost) requestList() {
 	w.disconnected = false
-	w.systemd.listQueue.enqueue(func(p *pendingRequests) { p.list, p.disconnect = true, false })
-	w.systemd.commandQueue.enqueue(func(p *pendingRequests) { p.connect, p.disconnect = true, false })
+	w.systemd.listQueue.enqueue(func(p *pendingRequests) {
+		p.list = true
+		p.disconnect = false
+	})
+	w.systemd.commandQueue.enqueue(func(p *pendingRequests) {
+		p.connect = true
+		p.disconnect = false
+	})
 }
 
 func (w *systemHost) expediteList() { w.systemd.skipRest() }
@@ -122,7 +128,10 @@ func (w *systemHost) disconnect() {
 	}
 	w.disconnected = true
 	for _, queue := range []*requestQueue{w.systemd.listQueue, w.systemd.commandQueue} {
-		queue.enqueue(func(p *pendingRequests) { p.disconnect, p.forget = true, true })
+		queue.enqueue(func(p *pendingRequests) {
+			p.disconnect = true
+			p.forget = true
+		})
 	}
 }
 

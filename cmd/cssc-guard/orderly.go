@@ -10,7 +10,8 @@ import (
 // stopInOrder asks PID 1 to stop what the guard would kill, if an agent has exited and none is back in time. Members without a process,
 // such as mounts, are left to the termination: they must outlast the services, and its kill must not hit their stop commands.
 func (g *guard) stopInOrder(now int64) {
-	r, list := g.lastRecord, g.host.members() // at each check, so that a new primary is listed before it must be killed
+	r := g.lastRecord
+	list := g.host.members() // at each check, so that a new primary is listed before it must be killed
 	if !r.Held || r.StopAt == 0 || now < r.StopAt {
 		g.stoppedAt = 0
 
@@ -20,7 +21,8 @@ func (g *guard) stopInOrder(now int64) {
 		return
 	}
 	running := lists.FilterMap(list.members, func(m units.MasterMember) (string, bool) { return m.Unit, g.hasProcess(m) })
-	g.stoppedAt, g.savingAt = now, now
+	g.stoppedAt = now
+	g.savingAt = now
 	g.host.forbidStarts()
 	g.host.stop(running)
 	g.host.noteEnded(r.Term, running)

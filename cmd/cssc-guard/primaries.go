@@ -38,7 +38,8 @@ func (l *memberList) ofTargets() []string {
 }
 
 func (w *systemHost) members() memberList {
-	list, before := *w.systemd.members.Load(), w.primaries
+	list := *w.systemd.members.Load()
+	before := w.primaries
 	w.primaries = w.systemd.primaries()
 	isNew := func(unit string) bool { return !slices.Contains(before, unit) }
 	if !w.disconnected && slices.ContainsFunc(w.primaries, isNew) { // else the first list of the lease is yet to come

@@ -18,7 +18,8 @@ const (
 // raisePriority locks the process's memory and gives it real-time priority. Without the permission
 // the process continues unchanged. The result describes what was achieved.
 func raisePriority() string {
-	memory, scheduling := "pageable", "normal"
+	memory := "pageable"
+	scheduling := "normal"
 	// MCL_ONFAULT locks only used pages, because the Go runtime reserves far more.
 	if unix.Mlockall(unix.MCL_CURRENT|unix.MCL_FUTURE|unix.MCL_ONFAULT) == nil {
 		memory = "locked"

@@ -38,7 +38,8 @@ func (g groups) process(id int) (process, bool) {
 	name := strconv.Itoa(id)
 	text, err := os.ReadFile(filepath.Join(g.processes, name, "task", name, "stat"))
 	// The command name is in parentheses and may contain any character.
-	begin, end := bytes.IndexByte(text, '('), bytes.LastIndexByte(text, ')')
+	begin := bytes.IndexByte(text, '(')
+	end := bytes.LastIndexByte(text, ')')
 	fields := strings.Fields(string(text[end+1:]))
 	if err != nil || end <= begin || len(fields) < 29 {
 		return process{}, false
@@ -93,9 +94,11 @@ func (g groups) inspect(group string) threads {
 		isAsleep := !strings.Contains("RZX", p.state)
 		switch {
 		case p.flags&(flagExiting|flagSignaled) != 0:
-			found.hasDying, found.hasClosing = true, found.hasClosing || isAsleep
+			found.hasDying = true
+			found.hasClosing = found.hasClosing || isAsleep
 		case p.isKillPending:
-			found.hasDying, found.hasBlocked = true, found.hasBlocked || isAsleep
+			found.hasDying = true
+			found.hasBlocked = found.hasBlocked || isAsleep
 		default:
 			found.hasRunning = true
 		}
@@ -167,7 +170,8 @@ func (g groups) killEach(group string, kill func(pid int) error) error {
 	defer g.freeze(group, false)
 	killed := map[int]bool{}
 	for range maxKillPasses {
-		all, before := g.read(group, "cgroup.procs"), len(killed)
+		all := g.read(group, "cgroup.procs")
+		before := len(killed)
 		command := g.findStopCommand(all)
 		for pid := range all {
 			if killed[pid] || command != 0 && belongsTo(all, pid, command) {

@@ -64,7 +64,8 @@ func (t *termination) findSurvivor(members []*memberState, list memberList, now 
 		case m.runningSince != 0 || m.dyingSince != 0:
 			return m.Unit, reason
 		case why == "":
-			unit, why = m.Unit, reason
+			unit = m.Unit
+			why = reason
 		}
 	}
 

@@ -75,7 +75,8 @@ func newSystemdClient(file string, now func() int64) *systemdClient {
 	c := &systemdClient{listQueue: open(), commandQueue: open(), now: now, file: file, urgent: make(chan struct{}, 1)}
 	list := memberList{}
 	if text, err := os.ReadFile(file); err == nil && json.Unmarshal(text, &list.members) == nil {
-		list.since, c.saved = 1, text // older than any other list
+		list.since = 1
+		c.saved = text // older than any other list
 	}
 	c.members.Store(&list)
 
@@ -141,7 +142,9 @@ func (s *systemdClient) run(ctx context.Context, q *requestQueue) {
 		case <-ctx.Done():
 			return
 		case <-q.wake:
-			pending, begin, used := q.take(), time.Now(), cpuTime()
+			pending := q.take()
+			begin := time.Now()
+			used := cpuTime()
 			s.execute(ctx, q, pending)
 			if pending.list {
 				s.restAfterList(ctx, time.Since(begin), cpuTime()-used)

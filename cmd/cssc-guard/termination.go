@@ -125,7 +125,8 @@ func (g *guard) terminate(now int64) int64 {
 		g.host.forbidStarts()
 		g.host.expediteList()
 	}
-	t, list := g.termination, g.host.members()
+	t := g.termination
+	list := g.host.members()
 	members := g.killNewMembers(list, now)
 	g.host.removeAddresses(unitNames(list.members)) // a killed process may have added one meanwhile
 	var count [phaseCount]int
@@ -156,7 +157,8 @@ func (g *guard) terminate(now int64) int64 {
 
 // nextPoll returns the time of the next check during a termination.
 func (g *guard) nextPoll(isUrgent, isWaiting bool, now int64) int64 {
-	t, interval := g.termination, g.tick
+	t := g.termination
+	interval := g.tick
 	switch {
 	case isUrgent && !t.reported:
 		interval = pollInterval
@@ -174,7 +176,8 @@ func (g *guard) nextPoll(isUrgent, isWaiting bool, now int64) int64 {
 
 // refreshList requests a list if one is due. The interval grows while nothing happens, because the agent may be down for hours.
 func (g *guard) refreshList(isUrgent bool, now int64) {
-	t, interval := g.termination, listInterval
+	t := g.termination
+	interval := listInterval
 	if !isUrgent {
 		interval = min(max(g.tick, time.Duration(now-max(t.startedAt, t.progressAt))/8), longestListInterval)
 	}
@@ -190,7 +193,8 @@ func (g *guard) killNewMembers(list memberList, now int64) []*memberState {
 	t := g.termination
 	isFirst := t.members == nil && list.since != 0
 	if isFirst {
-		t.members, t.deadline = map[string]*memberState{}, now+t.killTime
+		t.members = map[string]*memberState{}
+		t.deadline = now + t.killTime
 	}
 	var added []*memberState
 	all := make([]*memberState, len(list.members))
@@ -198,9 +202,11 @@ func (g *guard) killNewMembers(list memberList, now int64) []*memberState {
 		m := t.members[member.Unit]
 		if m == nil {
 			m = &memberState{}
-			t.members[member.Unit], added = m, append(added, m)
+			t.members[member.Unit] = m
+			added = append(added, m)
 		}
-		m.MasterMember, all[i] = member, m
+		all[i] = m
+		m.MasterMember = member
 	}
 	err := g.kill(added, now)
 	if len(added) > 0 {
@@ -251,7 +257,8 @@ func (g *guard) killProcesses(m *memberState, now int64) {
 	if m.killedAt == 0 {
 		m.hadProcess = g.host.populated(m.Group)
 	}
-	m.killedAt, m.killError = now, g.host.killGroup(m.Group)
+	m.killedAt = now
+	m.killError = g.host.killGroup(m.Group)
 	if m.killError == nil {
 		m.runningSince = 0
 		track(&m.dyingSince, true, now)
@@ -263,7 +270,8 @@ func (m *memberState) claimStopRequest(now int64) bool {
 	if now < m.stoppedAt+int64(m.stopInterval) {
 		return false
 	}
-	m.stoppedAt, m.stopInterval = now, min(max(2*m.stopInterval, minStopInterval), maxStopInterval)
+	m.stoppedAt = now
+	m.stopInterval = min(max(2*m.stopInterval, minStopInterval), maxStopInterval)
 
 	return true
 }
@@ -312,7 +320,8 @@ func (g *guard) observe(m *memberState, list memberList, now int64) {
 		g.host.expediteList() // a stop command stays frozen until the next list
 	}
 	if isDying || !m.hasReached[m.phase] { // other stop jobs may wait for this member
-		m.hasReached[m.phase], g.termination.progressAt = true, now
+		m.hasReached[m.phase] = true
+		g.termination.progressAt = now
 	}
 }
 

@@ -17,7 +17,8 @@ const (
 // useWatchdog makes the guard ping after three quarters of the timeout, or earlier if less than leastSpare would remain. A timeout
 // of 0 means that there is no watchdog.
 func (g *guard) useWatchdog(timeout time.Duration) {
-	g.watchdogTimeout, g.pingInterval = timeout, defaultTick
+	g.watchdogTimeout = timeout
+	g.pingInterval = defaultTick
 	if timeout > 0 {
 		g.pingInterval = max(timeout-max(timeout/4, leastSpare), timeout/2)
 	}

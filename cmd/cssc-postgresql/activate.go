@@ -59,7 +59,8 @@ func (s *setup) start(ctx context.Context) error {
 
 		return err == nil && status.Run != nil
 	}
-	wasRunning, err := hasRun(), s.client.Sync(ctx)
+	wasRunning := hasRun()
+	err := s.client.Sync(ctx)
 	for errors.Is(err, levels.ErrBusy) || err == nil && wasRunning { // a stalled run accepts the request, but starts only failed units
 		if !async.Sleep(ctx, repairInterval) {
 			return errors.New("interrupted")

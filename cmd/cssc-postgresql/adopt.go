@@ -109,12 +109,15 @@ func (i *installation) successor(ctx context.Context, where *location, isMoved b
 	if pid := i.runningServer(); pid != 0 {
 		return nil, fmt.Errorf("a server (PID %d) uses %s, so there is nothing to adopt; see: man cssc-postgresql", pid, i.DataDirectory)
 	}
-	if next = new(*i); isMoved {
+	next = new(*i)
+	if isMoved {
 		if next, err = where.locate(ctx); err != nil {
 			return nil, err
 		}
 		version := next.Version
-		next.shared, next.standbyOptions, next.password = i.shared, i.standbyOptions, i.password
+		next.shared = i.shared
+		next.standbyOptions = i.standbyOptions
+		next.password = i.password
 		next.Version = version
 	}
 	c, err := next.control(ctx)

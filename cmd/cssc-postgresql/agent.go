@@ -52,7 +52,9 @@ func viewOf(status *levels.Status) replica.View {
 		}
 	}
 	if set := status.ReplicationOf(component); set != nil {
-		view.Members, view.Overrides, view.Voter = lists.Convert[string](set.Members()), set.AcceptedLosses, set.Voter
+		view.Members = lists.Convert[string](set.Members())
+		view.Overrides = set.AcceptedLosses
+		view.Voter = set.Voter
 	}
 	if i := slices.IndexFunc(status.Operations, func(o levels.OperationView) bool { return o.Result == levels.ResultRunning }); i >= 0 {
 		view.Successor = string(cmp.Or(status.Operations[i].To, status.Vice))

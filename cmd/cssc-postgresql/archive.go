@@ -216,7 +216,8 @@ func (s *spooler) run(ctx context.Context) {
 	for delay := spoolInterval; async.Sleep(ctx, delay); {
 		files, _ := listData(s.spoolDirectory()) // it exists only after its first use
 		files = slices.DeleteFunc(files, func(file fs.DirEntry) bool { return file.IsDir() || strings.HasSuffix(file.Name(), partSuffix) })
-		if s.waiting.Store(int64(len(files))); len(files) == 0 {
+		s.waiting.Store(int64(len(files)))
+		if len(files) == 0 {
 			s.failure.Store(nil)
 			delay = spoolInterval
 
@@ -247,7 +248,8 @@ func (s *spooler) linkIntoLog(name string) (unlink func(), _ error) {
 	if r, err := loadRecord(); err != nil || r.IsIncomplete {
 		return nil, cmp.Or(err, errors.New("a command without %p needs the data directory, which is being repaired"))
 	}
-	path, target := s.path("pg_wal", name), filepath.Join(s.spoolDirectory(), name)
+	path := s.path("pg_wal", name)
+	target := filepath.Join(s.spoolDirectory(), name)
 	unlink = func() {
 		if linkTarget(path) == target {
 			_ = s.owner.do(func() error { return os.Remove(path) }) // a checkpoint may have been faster
@@ -282,7 +284,9 @@ func (s *spooler) archive(ctx context.Context, name string) error {
 		defer unlink()
 	}
 	command := s.owner.command(ctx, "/bin/sh", "-c", strings.NewReplacer("%p", link+"/"+name, "%f", name, "%%", "%").Replace(text))
-	command.Dir, command.Stdout, command.Stderr = s.DataDirectory, os.Stdout, os.Stderr
+	command.Dir = s.DataDirectory
+	command.Stdout = os.Stdout
+	command.Stderr = os.Stderr
 	if err = s.addEnvironment(command); err != nil {
 		return err
 	}

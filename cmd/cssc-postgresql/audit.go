@@ -107,7 +107,8 @@ func (a *auditor) audit(ctx context.Context) audit {
 		a.noStart = err.Error()
 	case ctx.Err() == nil && a.runningServer() != 0:
 		a.log.WarnContext(ctx, "cannot tell whether the server would start again", "error", err)
-		found.obstacle, found.unlogged = cmp.Or(a.noStart, found.obstacle, a.result.Load().obstacle), a.result.Load().unlogged
+		found.obstacle = cmp.Or(a.noStart, found.obstacle, a.result.Load().obstacle)
+		found.unlogged = a.result.Load().unlogged
 
 		return found
 	}
@@ -117,7 +118,8 @@ func (a *auditor) audit(ctx context.Context) audit {
 		found.outdated = pid
 	}
 	for _, name := range a.visitDatabases(ctx) {
-		found.obstacle, found.unlogged = cmp.Or(found.obstacle, a.databases[name].obstacle), cmp.Or(found.unlogged, a.databases[name].unlogged)
+		found.obstacle = cmp.Or(found.obstacle, a.databases[name].obstacle)
+		found.unlogged = cmp.Or(found.unlogged, a.databases[name].unlogged)
 	}
 
 	return found

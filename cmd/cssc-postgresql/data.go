@@ -189,13 +189,17 @@ func (i *installation) inspect(ctx context.Context) (replica.Data, error) {
 	case isStandby:
 		data.State = replica.DataStandby
 	default:
-		data.State, data.IsClean = replica.DataPrimary, c["Database cluster state"] == "shut down"
+		data.State = replica.DataPrimary
+		data.IsClean = c["Database cluster state"] == "shut down"
 	}
 	i.describeHistory(c, &r, &data, data.State == replica.DataPrimary)
 	// The record lets a copy restore the link, even after the data directory was emptied.
 	target := linkTarget(i.path("pg_wal"))
 
-	return data, changeRecord(func(r *record) { r.Origin, r.WALDirectory = data.Origin, target })
+	return data, changeRecord(func(r *record) {
+		r.Origin = data.Origin
+		r.WALDirectory = target
+	})
 }
 
 // isOtherCopy reports whether the data are not those of the last rewind or copy, as after a late mount.

@@ -91,7 +91,8 @@ func (k *keeper) run(ctx context.Context) {
 			return levels.SetAside{Path: kept.Path, Reason: kept.Reason, Bytes: kept.Bytes}
 		})
 		old = lists.Filter(old, func(data levels.SetAside) bool { return mayExist(data.Path) })
-		if k.found.Store(new(slices.Concat(found, old))); !async.Sleep(ctx, spoolInterval) {
+		k.found.Store(new(slices.Concat(found, old)))
+		if !async.Sleep(ctx, spoolInterval) {
 			return
 		}
 	}

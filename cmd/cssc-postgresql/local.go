@@ -255,10 +255,12 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 	sample.UnreadFor = s.testReads(ctx)
 	sample.IsOutdated = s.auditor.result.Load().outdated == s.process.Pid
 	if !sample.IsPrimary {
-		sample.NeedsRestart, sample.IsBlocked = row[4] == "paused" && s.needsHigherLimits(ctx), row[5] == "t"
+		sample.NeedsRestart = row[4] == "paused" && s.needsHigherLimits(ctx)
+		sample.IsBlocked = row[5] == "t"
 		sample.Received = parseLSN(row[2])
 		// A primary also flushes whole pages, whose last record is incomplete. It may stay so while the primary is idle.
-		if sample.Visible = sample.Position; row[7] == "t" && sample.Received%pageSize == 0 {
+		sample.Visible = sample.Position
+		if row[7] == "t" && sample.Received%pageSize == 0 {
 			sample.Visible = max(sample.Position, sample.Received)
 		}
 		sample.Note = cmp.Or(s.differences, sample.Note)
@@ -267,8 +269,12 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 		return sample, err
 	}
 	sample.Note = joinNotes(s.primaryLosses(), sample.Note)
-	sample.Obstacle, sample.WaitsForReplay, sample.Archive = s.risks.ofPrimary, s.risks.waitsForReplay, s.risks.archive
-	sample.Archive.IsBusy, sample.IsWaiting, sample.AwaitsNobody = row[6] == "t", row[8] == "t", row[9] == "t"
+	sample.Obstacle = s.risks.ofPrimary
+	sample.WaitsForReplay = s.risks.waitsForReplay
+	sample.Archive = s.risks.archive
+	sample.Archive.IsBusy = row[6] == "t"
+	sample.IsWaiting = row[8] == "t"
+	sample.AwaitsNobody = row[9] == "t"
 	if sample.IsShortOfSpace, err = s.isShortOfSpace(ctx); err != nil {
 		return sample, err
 	}
@@ -372,7 +378,11 @@ func (s *server) maintain(ctx context.Context, peers []string) error {
 	s.refreshUserFiles(ctx)
 
 	return errors.Join(s.dropUnusedSlots(ctx, peers), s.queueForgottenLog(ctx),
-		changeRecord(func(r *record) { r.MayRecover, r.MustBranch, r.IsStandby = false, false, false })) // recordPrimary may have failed
+		changeRecord(func(r *record) {
+			r.MayRecover = false
+			r.MustBranch = false
+			r.IsStandby = false
+		})) // recordPrimary may have failed
 }
 
 // scramVerifier returns the form in which the server stores a password (RFC 5803), so that no statement contains the password.
@@ -385,7 +395,8 @@ func scramVerifier(password, salt string) (string, error) {
 
 		return mac.Sum(nil)
 	}
-	stored, encode := sha256.Sum256(sign("Client Key")), base64.StdEncoding.EncodeToString
+	stored := sha256.Sum256(sign("Client Key"))
+	encode := base64.StdEncoding.EncodeToString
 
 	return fmt.Sprintf("SCRAM-SHA-256$%d:%s$%s:%s", iterations, encode([]byte(salt)), encode(stored[:]), encode(sign("Server Key"))), err
 }

@@ -70,7 +70,9 @@ func (l *location) locate(ctx context.Context) (*installation, error) {
 		return nil, err
 	}
 	i := &installation{owner: o, log: replicated.NewLogger()}
-	i.Version, i.DataDirectory, i.ConfigFile = l.version, l.dataDirectory, l.configFile
+	i.Version = l.version
+	i.DataDirectory = l.dataDirectory
+	i.ConfigFile = l.configFile
 	if l.dataDirectory == "" && l.configFile == "" {
 		if err = l.findPackaged(ctx, i); err != nil {
 			return nil, err
@@ -107,7 +109,8 @@ func (l *location) findPackaged(ctx context.Context, i *installation) (err error
 	if directory == "" {
 		return cmp.Or(rpmErr, err)
 	}
-	i.DataDirectory, i.Version = directory, l.version
+	i.DataDirectory = directory
+	i.Version = l.version
 
 	return nil
 }

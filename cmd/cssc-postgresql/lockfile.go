@@ -72,7 +72,8 @@ func (i *installation) awaitEnd(pid int, ended <-chan struct{}) (hasBegunRecover
 				<-ended
 				hasBegunRecovery = line(statusLine) != ""
 			}
-			if _ = file.Close(); isOwn {
+			_ = file.Close()
+			if isOwn {
 				return hasBegunRecovery
 			}
 		}

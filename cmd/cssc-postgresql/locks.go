@@ -64,7 +64,8 @@ func (i *installation) logIn(ctx context.Context, settings *pgconn.Config, sessi
 // longestWait returns for how long the calls in a row have found a process in the same wait, for the disk or for a standby. Clients
 // may cancel their waits, so the absence of a standby that commits need counts as one too.
 func (s *server) longestWait() (longest time.Duration) {
-	before, missing := s.waits, len(s.settings.WaitFor)
+	before := s.waits
+	missing := len(s.settings.WaitFor)
 	awaitsStandby := regexp.MustCompile(` waiting for \w+/\w+$`)
 	servesStandby := regexp.MustCompile(` walsender ` + roleName + ` \S+ (streaming|START_REPLICATION)`)
 	s.waits = map[string]time.Time{}
@@ -73,7 +74,8 @@ func (s *server) longestWait() (longest time.Duration) {
 		longest = max(longest, time.Since(s.waits[wait]))
 	}
 	for _, pid := range s.childrenOf(s.process.Pid) {
-		state, title := process.Inspect(pid), commandLine(pid)
+		state := process.Inspect(pid)
+		title := commandLine(pid)
 		if state.WaitsForDisk || awaitsStandby.MatchString(title) {
 			note(fmt.Sprint(pid, state.Ticks, title))
 		}

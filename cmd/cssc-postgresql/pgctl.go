@@ -34,7 +34,8 @@ func isPgCtl(pid int) bool {
 // belongs to the unit, so that it ends with the lease.
 func (s *server) awaitRestart(ctx context.Context, commands []int, abandon <-chan struct{}) {
 	for moved := 0; ; {
-		isStarting, pid := slices.ContainsFunc(commands, isPgCtl), s.runningServer()
+		isStarting := slices.ContainsFunc(commands, isPgCtl)
+		pid := s.runningServer()
 		switch {
 		case pid == 0 && !isStarting:
 			return

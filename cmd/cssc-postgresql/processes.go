@@ -107,7 +107,8 @@ func (b backlog) follow(now backlog) (hasMoved bool) {
 	const keepaliveSize = 512
 	for inode, before := range b {
 		if after := now[inode]; max(before, after)-min(before, after) > keepaliveSize {
-			b[inode], hasMoved = after, true
+			b[inode] = after
+			hasMoved = true
 		}
 	}
 
@@ -187,7 +188,8 @@ func (s *server) stopStandby(ctx context.Context) {
 		}
 		cancel()
 	}
-	for s.stop(ctx, nil); isStreaming && async.Sleep(ctx, consumerTimeout/10); {
+	s.stop(ctx, nil)
+	for isStreaming && async.Sleep(ctx, consumerTimeout/10) {
 		isStreaming, _ = s.agent.IsInSync(ctx) // without an answer, nobody can remove it
 	}
 }

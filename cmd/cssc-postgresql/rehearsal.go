@@ -150,7 +150,8 @@ func (i *installation) startOn(ctx context.Context, stage string, args ...string
 		return "", "", err
 	}
 	var written strings.Builder
-	command.Stderr, command.WaitDelay = &written, time.Second
+	command.Stderr = &written
+	command.WaitDelay = time.Second
 	text, err := command.Output()
 
 	return strings.TrimSpace(string(text)), strings.ReplaceAll(written.String(), stage, i.DataDirectory), err
@@ -169,7 +170,9 @@ func verdict(err error, messages string) error {
 func fatalCause(messages string) string {
 	reason := ""
 	for _, match := range regexp.MustCompile(`(?m)^(\w{5}) (LOG|CONTEXT|FATAL|PANIC):  (.*)$`).FindAllStringSubmatch(messages, -1) {
-		state, level, text := match[1], match[2], match[3]
+		state := match[1]
+		level := match[2]
+		text := match[3]
 		switch {
 		case level == "FATAL" || level == "PANIC":
 			return text + reason
@@ -226,9 +229,11 @@ func readMemory() *procfs.Meminfo {
 // lackOfMemory compares the size that the server has computed with the machine's. To allocate it would take it from the running one.
 func lackOfMemory(megabytes, hugePages string, memory *procfs.Meminfo) string {
 	const kilobytes = 1024
-	sizes, kind := []*uint64{memory.MemTotal, memory.SwapTotal}, "memory"
+	sizes := []*uint64{memory.MemTotal, memory.SwapTotal}
+	kind := "memory"
 	if hugePages == "on" {
-		sizes, kind = []*uint64{memory.Hugetlb}, "huge pages"
+		sizes = []*uint64{memory.Hugetlb}
+		kind = "huge pages"
 	}
 	var present uint64
 	for _, size := range sizes {

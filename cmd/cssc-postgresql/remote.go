@@ -131,7 +131,8 @@ func oldestSegment(rows [][]string, position replica.LSN) (name string, start re
 		case at == 0, name != "" && at+replica.LSN(size) != start:
 			return name, start
 		default:
-			name, start = row[0], at
+			name = row[0]
+			start = at
 		}
 	}
 
@@ -142,7 +143,8 @@ func oldestSegment(rows [][]string, position replica.LSN) (name string, start re
 // the end of that segment, while the primary may still be flushing the unused rest. The primary's insert position includes that rest.
 func (s *server) includeSwitch(ctx context.Context, node string, source *replica.Source) error {
 	const minSegmentSize = 1 << 20
-	local, flushed := source.Local, source.Position
+	local := source.Local
+	flushed := source.Position
 	if local.Timeline != flushed.Timeline || local.LSN <= flushed.LSN || local.LSN%minSegmentSize != 0 {
 		return nil
 	}
@@ -244,7 +246,8 @@ func (s *server) readSource(ctx context.Context, node string, source *replica.So
 		if row, err = queryRow(ctx, connection, fmt.Sprint("TIMELINE_HISTORY ", source.Position.Timeline), historyColumns); err != nil {
 			return err
 		}
-		source.Ends, source.History = parseHistory(row[1]), row[1]
+		source.Ends = parseHistory(row[1])
+		source.History = row[1]
 	}
 	self, _ := s.agent.Hosts()
 	if row, err = queryRow(ctx, connection, "READ_REPLICATION_SLOT "+slotName(self), 1); err == nil && row[0] == "" {

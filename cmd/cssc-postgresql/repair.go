@@ -47,7 +47,9 @@ func (s *server) runWithProgress(command *exec.Cmd) error {
 	if err != nil {
 		return err
 	}
-	pattern, failure, hasBegun := regexp.MustCompile(`kB \((\d+)%\)`), "", false
+	pattern := regexp.MustCompile(`kB \((\d+)%\)`)
+	failure := ""
+	hasBegun := false
 	for lines := bufio.NewScanner(pipe); lines.Scan(); {
 		hasBegun = hasBegun || strings.Contains(lines.Text(), "need to copy")
 		if match := pattern.FindStringSubmatch(lines.Text()); match != nil {
@@ -88,7 +90,10 @@ func (s *server) rewind(ctx context.Context, task *replica.Action) (err error) {
 	if err := s.writeSettings(replica.Settings{MayCommitAlone: true}); err != nil {
 		return err
 	}
-	if err := changeRecord(func(r *record) { r.IsIncomplete, r.IsRewound = true, true }); err != nil {
+	if err := changeRecord(func(r *record) {
+		r.IsIncomplete = true
+		r.IsRewound = true
+	}); err != nil {
 		return err
 	}
 	stale, err := s.disownLockFile()
@@ -100,7 +105,10 @@ func (s *server) rewind(ctx context.Context, task *replica.Action) (err error) {
 		"--config-file", settingsPath, "--source-server", s.primaryConnectionString(task.Node), "--progress")
 	command.Env = append(command.Env, stale...)
 	if err = s.runWithProgress(command); errors.Is(err, errUnchanged) {
-		return errors.Join(err, changeRecord(func(r *record) { r.IsIncomplete, r.IsRewound = false, false }))
+		return errors.Join(err, changeRecord(func(r *record) {
+			r.IsIncomplete = false
+			r.IsRewound = false
+		}))
 	} else if err != nil {
 		return err
 	}
@@ -257,9 +265,11 @@ func (i *installation) clear(ctx context.Context, tablespaces []string, keep boo
 	var r record
 	err := changeRecord(func(saved *record) {
 		if !i.isUnfinishedCopy(saved) { // somebody may have put data back
-			saved.Cleared, saved.IsRewound = nil, saved.IsRewound && !keep
+			saved.Cleared = nil
+			saved.IsRewound = saved.IsRewound && !keep
 		}
-		saved.IsIncomplete, saved.KeepReason = true, reason
+		saved.IsIncomplete = true
+		saved.KeepReason = reason
 		r = *saved
 	})
 	if err != nil {
@@ -303,7 +313,10 @@ func noteCleared(places, old []string, keep bool, reason string) (err error) {
 		old = nil
 	}
 
-	return errors.Join(err, changeRecord(func(r *record) { r.Cleared, r.Obsolete = places, old }))
+	return errors.Join(err, changeRecord(func(r *record) {
+		r.Cleared = places
+		r.Obsolete = old
+	}))
 }
 
 // places returns all directories of the data, the data directory last.

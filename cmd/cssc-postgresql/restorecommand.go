@@ -71,14 +71,17 @@ func (s *server) fetchArchived(ctx context.Context, name string) (content []byte
 	const target, noRestartPoint = "pg_wal/cssc_fetched", "000000000000000000000000"
 	remove := func() error { return s.owner.do(func() error { return os.Remove(s.path(target)) }) }
 	command := s.owner.command(ctx, "/bin/sh", restoreScriptPath, name, target, noRestartPoint, "unlimited")
-	command.Dir, command.Stdout, command.Stderr = s.DataDirectory, os.Stdout, os.Stderr
+	command.Dir = s.DataDirectory
+	command.Stdout = os.Stdout
+	command.Stderr = os.Stderr
 	if err := s.addEnvironment(command); err != nil {
 		return nil, false, err
 	}
 	_ = remove() // an interrupted attempt may have left it
 	failure := command.Run()
 	content = s.readFile(target)
-	if failure = errors.Join(failure, remove()); ctx.Err() == nil {
+	failure = errors.Join(failure, remove())
+	if ctx.Err() == nil {
 		return content, failure == nil, nil
 	}
 
@@ -100,7 +103,8 @@ func (s *server) archiveContinuesLog(ctx context.Context) bool {
 	if nextRecord.Run() == nil { // after a start, the replay has yet to find the end
 		return false
 	}
-	name, length := fmt.Sprintf("%08X%08X%08X", local.Timeline, (end-1)>>halfBits, uint64(uint32(end-1))/size), (end-1)%size+1
+	name := fmt.Sprintf("%08X%08X%08X", local.Timeline, (end-1)>>halfBits, uint64(uint32(end-1))/size)
+	length := (end-1)%size + 1
 	archived, exists, _ := s.fetchArchived(ctx, name)
 	own := s.readFile("pg_wal/" + name)
 

@@ -63,11 +63,17 @@ func (s *server) checkRisks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	failedFile, commit, ofRoles, pending := row[2], row[3], strings.Fields(row[4]), row[5]
+	failedFile := row[2]
+	commit := row[3]
+	ofRoles := strings.Fields(row[4])
+	pending := row[5]
 	r := risks{checkedAt: time.Now(), waitsForReplay: commit == "remote_apply" || slices.Contains(ofRoles, "remote_apply")}
 	r.archive = replica.Archive{IsOn: row[0] == "t", IsTimed: row[0] == "t" && row[1] == "t"}
-	namesake, subscription, unencrypted := row[6], row[7], row[10]
-	r.slots, r.receivers = row[8], row[9]
+	namesake := row[6]
+	subscription := row[7]
+	unencrypted := row[10]
+	r.slots = row[8]
+	r.receivers = row[9]
 	isSynchronous := s.Mode != replica.Asynchronous
 	switch {
 	case isSynchronous && isUnprotected(commit):

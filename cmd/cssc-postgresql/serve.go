@@ -110,7 +110,9 @@ func (s *supervisor) prepare(ctx context.Context) (installed *installation, err 
 		return nil, fmt.Errorf("%s names the group %s, but the unit runs in the group %s; undo that change, and see GROUPS in cssc-postgresql(8)",
 			configPath, installed.Group, unitGroup())
 	}
-	installed.environment, installed.cgroup, installed.lockedLogins = s.environment, s.cgroup, new(sync.Map)
+	installed.environment = s.environment
+	installed.cgroup = s.cgroup
+	installed.lockedLogins = new(sync.Map)
 
 	return installed, installed.writePassfile()
 }
@@ -128,7 +130,8 @@ func (s *supervisor) awaitRepair(ctx context.Context, failure error) *installati
 		case <-ticker.C:
 			_, _ = daemon.SdNotify(false, daemon.SdNotifyWatchdog)
 			installed, err := s.prepare(ctx)
-			if failure = err; err == nil {
+			failure = err
+			if err == nil {
 				return installed
 			}
 		case event := <-s.events:
@@ -146,7 +149,8 @@ func (s *supervisor) awaitRepair(ctx context.Context, failure error) *installati
 // supervise runs the server until the end of ctx, and stops it.
 func (s *supervisor) supervise(ctx context.Context, installed *installation) {
 	s.machine = replica.New(installed.machineConfig())
-	s.spooler, s.keeper = &spooler{installation: installed}, &keeper{installation: installed}
+	s.spooler = &spooler{installation: installed}
+	s.keeper = &keeper{installation: installed}
 	s.server = &server{installation: installed, agent: s.agent, auditor: newAuditor(installed)}
 	s.server.onExit = func(exit replica.Exited) { s.send(exit) }
 	s.workers.Go(func() { s.spooler.run(ctx) })
@@ -164,15 +168,18 @@ func (s *supervisor) supervise(ctx context.Context, installed *installation) {
 func (s *supervisor) handOver(ctx context.Context) {
 	for event := replica.Event(replica.Terminated{}); ; {
 		actions := s.machine.Step(s.now(), event)
-		if event = (replica.Tick{}); len(actions) == 0 {
+		event = (replica.Tick{})
+		if len(actions) == 0 {
 			async.Sleep(ctx, s.machine.Wake()-s.now())
 
 			continue
 		}
-		if s.logAction(ctx, &actions[0]); actions[0].Kind == replica.Answer {
+		s.logAction(ctx, &actions[0])
+		if actions[0].Kind == replica.Answer {
 			return
 		}
-		if event = s.run(ctx, &actions[0]); actions[0].Kind == replica.Stop || actions[0].Kind == replica.Kill {
+		event = s.run(ctx, &actions[0])
+		if actions[0].Kind == replica.Stop || actions[0].Kind == replica.Kill {
 			s.machine.Step(s.now(), replica.Exited{})
 		}
 	}
@@ -262,7 +269,8 @@ type supervisor struct {
 }
 
 func (s *supervisor) loop(ctx context.Context) {
-	timer, watchdog := time.NewTimer(replica.Never), time.NewTicker(watchdogInterval)
+	timer := time.NewTimer(replica.Never)
+	watchdog := time.NewTicker(watchdogInterval)
 	defer timer.Stop()
 	defer watchdog.Stop()
 	for {
@@ -283,7 +291,8 @@ func (s *supervisor) loop(ctx context.Context) {
 func (s *supervisor) step(ctx context.Context, event replica.Event) {
 	switch e := event.(type) {
 	case invoked:
-		s.invocation, event = e.invocation, e.Called
+		s.invocation = e.invocation
+		event = e.Called
 	case replica.View:
 		e.IsMaster = e.IsMaster && !s.isSpare // the guard does not watch that unit
 		event = e
@@ -357,7 +366,9 @@ func (s *supervisor) run(ctx context.Context, task *replica.Action) replica.Fini
 	result := replica.Finished{Kind: task.Kind}
 	if err := s.server.perform(ctx, task, &result); err != nil {
 		result.Failure = strings.Join(strings.Fields(err.Error()), " ")
-		result.IsBusy, result.IsRefused, result.IsBroken = isBusy(err), isRefused(err), errors.Is(err, errNoData)
+		result.IsBusy = isBusy(err)
+		result.IsRefused = isRefused(err)
+		result.IsBroken = errors.Is(err, errNoData)
 	}
 
 	return result

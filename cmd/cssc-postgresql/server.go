@@ -89,7 +89,8 @@ func matchedSettings() map[string]string {
 
 // readConfigured asks for all names at once, because postgres -C prints only one. It also finds errors in the files.
 func (s *server) readConfigured(ctx context.Context, names []string) error {
-	values, failures := make([]string, len(names)), make([]error, len(names))
+	values := make([]string, len(names))
+	failures := make([]error, len(names))
 	s.files = userFiles{}
 	var readers sync.WaitGroup
 	for index, name := range names {
@@ -123,7 +124,11 @@ func (s *server) start(ctx context.Context, task *replica.Action) error {
 	if err != nil {
 		return err
 	}
-	s.risks, s.differences, s.waits, s.readTest, s.hasQueuedLog = risks{}, "", nil, &readTest{}, false
+	s.risks = risks{}
+	s.differences = ""
+	s.waits = nil
+	s.readTest = &readTest{}
+	s.hasQueuedLog = false
 	if err = s.writeSettings(task.Settings); err == nil {
 		_, err = s.editUserFiles(ctx)
 	}
@@ -140,12 +145,15 @@ func (s *server) start(ctx context.Context, task *replica.Action) error {
 		return err
 	}
 	command.Env = append(command.Env, stale...)
-	command.Stdout, command.Stderr = os.Stdout, os.Stderr
+	command.Stdout = os.Stdout
+	command.Stderr = os.Stderr
 	if err := command.Start(); err != nil {
 		return err
 	}
 	exited := make(chan struct{})
-	s.process, s.exited, s.abandon = command.Process, exited, make(chan struct{}, 1)
+	s.process = command.Process
+	s.exited = exited
+	s.abandon = make(chan struct{}, 1)
 	go func(abandon <-chan struct{}) {
 		defer close(exited)
 		s.onExit(s.wait(context.WithoutCancel(ctx), command, abandon))
@@ -156,7 +164,8 @@ func (s *server) start(ctx context.Context, task *replica.Action) error {
 
 // wait returns when no process of the server is left in the unit. A signal on abandon ends the wait for the postmaster.
 func (s *server) wait(ctx context.Context, command *exec.Cmd, abandon <-chan struct{}) replica.Exited {
-	ended, hasBegun := make(chan struct{}), make(chan bool, 1)
+	ended := make(chan struct{})
+	hasBegun := make(chan bool, 1)
 	go func() {
 		defer close(ended)
 		_ = command.Wait() // ProcessState has the result
@@ -201,7 +210,8 @@ func (s *server) prepareData(ctx context.Context, task *replica.Action) (args []
 	if err = errors.Join(s.dropFutureTwoPhaseFiles(ctx), s.setRestoreRule(rule)); err != nil {
 		return nil, err
 	}
-	if s.isRecovering = false; task.Kind == replica.StartStandby {
+	s.isRecovering = false
+	if task.Kind == replica.StartStandby {
 		return s.prepareStandby(ctx)
 	}
 	r, err := loadRecord()
@@ -260,7 +270,9 @@ func (s *server) writeSettings(settings replica.Settings) error {
 	if err := replaceFile(settingsPath, []byte(settingsText(s.userSettings(), enforced, isLogical)), publicMode, false); err != nil {
 		return err
 	}
-	s.settings, s.enforced, s.upstream = settings, enforced, hosts[settings.Upstream]
+	s.settings = settings
+	s.enforced = enforced
+	s.upstream = hosts[settings.Upstream]
 
 	return nil
 }

@@ -153,7 +153,8 @@ func (i *installation) complete(ctx context.Context, settings shared) error {
 	if isStandby, err := exists(i.path("standby.signal")); isStandby || err != nil {
 		return errors.Join(fmt.Errorf("%s holds a standby; run init on the node of the primary", i.DataDirectory), err)
 	}
-	settings.Version, settings.SystemIdentifier = i.Version, c[systemIdentifierField]
+	settings.Version = i.Version
+	settings.SystemIdentifier = c[systemIdentifierField]
 	if settings.Port == 0 {
 		text, err := i.configured(ctx, "port")
 		if err != nil {
@@ -164,9 +165,12 @@ func (i *installation) complete(ctx context.Context, settings shared) error {
 	if c["wal_level setting"] == "minimal" {
 		return fmt.Errorf("wal_level is minimal; set it to replica in %s, and restart the server", i.ConfigFile)
 	}
-	i.shared, i.password = settings, rand.Text()
+	i.shared = settings
+	i.password = rand.Text()
 	if old, password, err := loadConfig(); err == nil {
-		if i.standbyOptions, old.Group = old.standbyOptions, i.Group; old != i.config {
+		i.standbyOptions = old.standbyOptions
+		old.Group = i.Group
+		if old != i.config {
 			return fmt.Errorf("this node is set up with other settings; edit %s instead", configPath)
 		}
 		i.password = password
@@ -192,7 +196,9 @@ func (s *setup) join(ctx context.Context, where *location, t *token, options sta
 	if err != nil {
 		return err
 	}
-	i.shared, i.standbyOptions, i.password = t.shared, s.keepOptions(options), t.Password
+	i.standbyOptions = s.keepOptions(options)
+	i.shared = t.shared
+	i.password = t.Password
 	err = errors.Join(i.validateLag(), s.checkExclusion(i), checkUnits(ctx, i.Group), i.checkStandbyTLS(ctx), i.checkStoppable(ctx))
 	if err != nil {
 		return err
@@ -239,7 +245,8 @@ func (s *setup) followMaster(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the role of %s: %w; repeat the join when this answers: cssc status", s.status.Node, err)
 	}
-	if s.status = status; status.Master == status.Node {
+	s.status = status
+	if status.Master == status.Node {
 		return wrongRole(s.status.Node, levels.RoleMaster)
 	}
 
@@ -274,7 +281,8 @@ func (s *setup) keepOptions(options standbyOptions) standbyOptions {
 // reachPrimary tries the token before anything changes. The primary admits a new node within admissionTimeout.
 func (s *setup) reachPrimary(ctx context.Context, i *installation) error {
 	const admissionTimeout, invalidPassword = 15 * time.Second, "28P01"
-	master, host := s.status.Master, replicated.HostsOf(s.status)[string(s.status.Master)]
+	master := s.status.Master
+	host := replicated.HostsOf(s.status)[string(s.status.Master)]
 	if host.Name == "" {
 		return errors.New("the cluster has no master; see: cssc status")
 	}

@@ -12,7 +12,8 @@ import (
 // perform gives a time limit only to the tasks that can be repeated without a loss.
 func (s *server) perform(ctx context.Context, task *replica.Action, result *replica.Finished) (err error) {
 	watch := func(ask func(context.Context) error) { result.IsAtWork, err = s.watch(ctx, ask) }
-	switch recordPrimary(task); task.Kind { //nolint:exhaustive // supervisor.perform does the others in its loop
+	recordPrimary(task)
+	switch task.Kind { //nolint:exhaustive // supervisor.perform does the others in its loop
 	case replica.Inspect:
 		result.Data, err = s.inspect(ctx)
 	case replica.StartPrimary, replica.StartStandby:
@@ -63,7 +64,10 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 // recordPrimary notes that this program makes a primary of the data. A full root disk must not prevent that.
 func recordPrimary(task *replica.Action) {
 	if task.Kind == replica.StartPrimary || task.Kind == replica.Promote {
-		_ = changeRecord(func(r *record) { r.Voter, r.IsStandby = cmp.Or(task.Voter, r.Voter), false })
+		_ = changeRecord(func(r *record) {
+			r.Voter = cmp.Or(task.Voter, r.Voter)
+			r.IsStandby = false
+		})
 	}
 }
 

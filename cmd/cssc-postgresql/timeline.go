@@ -96,13 +96,16 @@ func (i *installation) takeHistory(own uint32, history replica.History) (wasMisl
 	timelines, err := i.knownTimelines()
 	for _, timeline := range timelines {
 		if err == nil && timeline > history.Timeline {
-			wasMisled, err = true, i.removeHistory(timeline)
+			wasMisled = true
+			err = i.removeHistory(timeline)
 		}
 	}
 	for timeline := history.Timeline; timeline > own && err == nil; timeline-- { // the server sees none until the lowest one exists
-		old, text := i.historyOf(timeline), ancestorHistory(history, timeline)
+		old := i.historyOf(timeline)
+		text := ancestorHistory(history, timeline)
 		if old == "" || old != text && text != placeholder {
-			wasMisled, err = wasMisled || old != "", i.writeHistory(timeline, text)
+			wasMisled = wasMisled || old != ""
+			err = i.writeHistory(timeline, text)
 		}
 	}
 
@@ -139,7 +142,10 @@ func parseHistory(text string) map[uint32]replica.LSN {
 // branchArguments make the data of a primary begin a new timeline at the end of their own log. Otherwise the server would write files
 // whose names the archive already has, or a restore would follow an abandoned timeline with a higher number.
 func (s *server) branchArguments(ctx context.Context) ([]string, error) {
-	err := changeRecord(func(r *record) { r.MayRecover, r.MustBranch = true, true })
+	err := changeRecord(func(r *record) {
+		r.MayRecover = true
+		r.MustBranch = true
+	})
 	if err == nil {
 		err = s.owner.do(func() error { return replaceFile(s.path(recoverySignal), []byte(branchMark), privateMode, true) })
 	}

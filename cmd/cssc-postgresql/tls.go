@@ -76,7 +76,8 @@ func (t *transport) parameters() (text string) {
 
 // accessRules returns the lines of pg_hba.conf for the role. With TLS, the last one keeps the user's rules from admitting it without.
 func (t *transport) accessRules(addresses []string) []string {
-	kind, method := "host", "scram-sha-256"
+	kind := "host"
+	method := "scram-sha-256"
 	if t.requiresTLS() {
 		kind = "hostssl"
 	}

@@ -145,7 +145,9 @@ func (s *server) checkSettings(ctx context.Context) (hasError bool, err error) {
 func ownLines(rows [][]string) (text string, isLoadable bool) {
 	var lines strings.Builder
 	for _, row := range rows {
-		file, name, value := row[0], row[1], row[2]
+		file := row[0]
+		name := row[1]
+		value := row[2]
 		isLoadable = isLoadable || row[3] == "t"
 		if name != "" && file != "" && file != settingsPath && filepath.Base(file) != autoConfigName {
 			lines.WriteString(name + " = " + strings.ReplaceAll(quote(value), "\n", `\n`) + "\n")

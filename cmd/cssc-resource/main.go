@@ -47,7 +47,8 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 		"probe": c.probe, "evict": c.evict, "relay": c.relay,
 	}
 	action := actions[flags.Arg(0)]
-	if c.name = flags.Arg(1); action == nil || flags.NArg() != 2 {
+	c.name = flags.Arg(1)
+	if action == nil || flags.NArg() != 2 {
 		_, _ = fmt.Fprintf(errOut, "cssc-resource: want start, stop, clean-up, recover, monitor, probe, evict or relay, "+
 			"and the name of a resource, got %q; see \"cssc-resource --help\"\n", flags.Args())
 

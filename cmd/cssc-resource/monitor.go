@@ -40,7 +40,8 @@ func (c *control) monitor(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	runner, limits := resource.NewRunner(agent, c.log), started.Limits
+	runner := resource.NewRunner(agent, c.log)
+	limits := started.Limits
 	call := resource.Call{Action: "monitor", Limit: limits.Monitor, Resource: started.Resource, Interval: limits.Interval}
 	err = c.watch(ctx, limits.Interval, func() resource.Result {
 		result := runner.Run(ctx, call)
@@ -100,11 +101,13 @@ type monitoring struct {
 func (m *monitoring) judge(result resource.Result) (repeat bool, err error) {
 	switch result.Outcome {
 	case resource.Succeeded:
-		m.isReady, m.unanswered = true, 0
+		m.isReady = true
+		m.unanswered = 0
 	case resource.Failed:
 		return false, result.Err
 	case resource.Unanswered:
-		if m.unanswered++; m.unanswered >= maxUnanswered {
+		m.unanswered++
+		if m.unanswered >= maxUnanswered {
 			return false, fmt.Errorf("%w; %d times in a row", result.Err, m.unanswered)
 		}
 

@@ -65,8 +65,10 @@ func (c *control) otherProcesses() []int {
 // Adopt starts "cssc-resource relay" with the pipe as its input.
 func (c *control) Adopt(pipe *os.File) error {
 	command := exec.Command("/proc/self/exe", "--run-dir", c.runDir, "relay", c.name) //nolint:noctx // it outlives this process
-	command.Args[0], command.Env = names.ResourceProgram, []string{"GOMAXPROCS=1"}
-	command.Stdin, command.Stderr = pipe, os.Stderr
+	command.Args[0] = names.ResourceProgram
+	command.Env = []string{"GOMAXPROCS=1"}
+	command.Stdin = pipe
+	command.Stderr = os.Stderr
 	if err := command.Start(); err != nil {
 		_, _ = fmt.Fprintf(c.log, "<3>%s: cannot relay the output of its daemon: %v\n", c.name, err)
 

@@ -34,12 +34,14 @@ type entry struct {
 func entriesOf(table config.Routing) (entries []*entry, err error) {
 	for _, text := range table.Routes {
 		route, routeErr := routing.ParseRoute(text)
-		entries, err = append(entries, &entry{name: fmt.Sprintf("route %q", text), value: route}), errors.Join(err, routeErr)
+		entries = append(entries, &entry{name: fmt.Sprintf("route %q", text), value: route})
+		err = errors.Join(err, routeErr)
 	}
 	for i, text := range table.Rules {
 		rule, ruleErr := routing.ParseRule(text)
 		rule.Priority = cmp.Or(rule.Priority, firstPriority+uint32(i))
-		entries, err = append(entries, &entry{name: fmt.Sprintf("rule %q", text), value: rule}), errors.Join(err, ruleErr)
+		entries = append(entries, &entry{name: fmt.Sprintf("rule %q", text), value: rule})
+		err = errors.Join(err, ruleErr)
 	}
 
 	return entries, err
@@ -55,12 +57,14 @@ func (e *entry) add() (err error) {
 				deleteIfSourceIsLost(*route)
 			}
 			// Unlike a replacement, this leaves the node's own route to the same network for later.
-			err, e.undo = netlink.RouteAddEcmp(route), func() error { return netlink.RouteDel(route) }
+			err = netlink.RouteAddEcmp(route)
+			e.undo = func() error { return netlink.RouteDel(route) }
 		}
 	case routing.Rule:
 		var rule *netlink.Rule
 		if rule, err = kernelRule(value); err == nil {
-			err, e.undo = netlink.RuleAdd(rule), func() error { return netlink.RuleDel(rule) }
+			err = netlink.RuleAdd(rule)
+			e.undo = func() error { return netlink.RuleDel(rule) }
 		}
 	}
 	switch {
@@ -130,13 +134,19 @@ func kernelRoute(r routing.Route) (route *netlink.Route, err error) {
 
 func kernelRule(r routing.Rule) (rule *netlink.Rule, err error) {
 	rule = netlink.NewRule()
-	rule.Protocol, rule.Priority, rule.Family = protocol, int(r.Priority), netlink.FAMILY_V4
-	rule.Src, rule.Dst, rule.IifName, rule.OifName = network(r.From), network(r.To), r.Input, r.Output
+	rule.Protocol = protocol
+	rule.Priority = int(r.Priority)
+	rule.Family = netlink.FAMILY_V4
+	rule.Src = network(r.From)
+	rule.Dst = network(r.To)
+	rule.IifName = r.Input
+	rule.OifName = r.Output
 	if r.IsIPv6 {
 		rule.Family = netlink.FAMILY_V6
 	}
 	if r.Mask != 0 {
-		rule.Mark, rule.Mask = r.Mark, &r.Mask
+		rule.Mark = r.Mark
+		rule.Mask = &r.Mask
 	}
 	rule.Table, err = routing.TableNumber("/", r.Table)
 

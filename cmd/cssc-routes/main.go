@@ -60,7 +60,8 @@ func serve(ctx context.Context) {
 		if err == nil {
 			err = k.follow(loaded.Routing)
 		}
-		delay, problem := interval, k.add()
+		delay := interval
+		problem := k.add()
 		if err != nil {
 			problem = "cannot follow the configuration: " + plaintext.Line(err.Error())
 		}
@@ -69,11 +70,13 @@ func serve(ctx context.Context) {
 			delay = retryInterval
 		case problem != reported:
 			_, _ = daemon.SdNotify(false, fmt.Sprintf("%s\nSTATUS=%.*s", daemon.SdNotifyReady, maxStatus, problem))
-			if reported = problem; problem != "" {
+			reported = problem
+			if problem != "" {
 				_, _ = fmt.Fprintln(os.Stderr, problem)
 			}
 		}
-		if _, _ = daemon.SdNotify(false, daemon.SdNotifyWatchdog); !async.Sleep(ctx, delay) {
+		_, _ = daemon.SdNotify(false, daemon.SdNotifyWatchdog)
+		if !async.Sleep(ctx, delay) {
 			return
 		}
 	}

@@ -88,9 +88,12 @@ func list(s settings, out io.Writer) error {
 }
 
 func listVote(table io.Writer, dir stateDir, name, id, group string) {
-	master, term, contact := "-", "-", "never"
+	master := "-"
+	term := "-"
+	contact := "never"
 	if saved, _ := dir.loadVote(id, group); saved != nil {
-		master, term = cmp.Or(string(saved.State.Master.Node), "-"), strconv.FormatUint(uint64(saved.State.Record.Term), 10)
+		master = cmp.Or(string(saved.State.Master.Node), "-")
+		term = strconv.FormatUint(uint64(saved.State.Record.Term), 10)
 	}
 	if info, err := os.Stat(dir.votePath(id, group)); err == nil {
 		contact = info.ModTime().Format(time.DateTime)

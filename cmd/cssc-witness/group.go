@@ -97,7 +97,8 @@ func (g *group) step(apply func(now election.Instant) *witness.Output) {
 func (g *group) save(saved *witness.Saved) {
 	err := g.dir.saveVote(g.id, g.name, saved)
 	g.step(func(now election.Instant) *witness.Output {
-		if g.isSaving = false; err == nil {
+		g.isSaving = false
+		if err == nil {
 			g.saveError = ""
 		} else if err.Error() != g.saveError {
 			g.saveError = err.Error()
@@ -156,7 +157,8 @@ func (g *group) read(session witness.Session, conn *link.Conn) (node election.No
 		case frame.Kind == witness.KindRekey:
 			g.rekey(*frame.Credential)
 		case frame.Kind == witness.KindHello:
-			if timeout = 2 * frame.Hello.SilenceTimeout(); node == "" {
+			timeout = 2 * frame.Hello.SilenceTimeout()
+			if node == "" {
 				node = frame.Hello.Node
 				g.log.Info("node connected", "node", node, "from", conn.RemoteAddr().String())
 			}

@@ -100,7 +100,8 @@ func parse(args []string) (s settings, _ error) {
 	}
 	err := flags.Parse(args[1:])
 	if err == nil && s.command == "remove" && flags.NArg() > 0 {
-		s.cluster, err = flags.Arg(0), flags.Parse(flags.Args()[1:])
+		s.cluster = flags.Arg(0)
+		err = flags.Parse(flags.Args()[1:])
 	}
 	switch {
 	case err != nil:

@@ -142,7 +142,8 @@ func (w *server) complain(ctx context.Context, text string, args ...any) {
 // find returns the cluster with the ID, or nil. It reads the token again, which "cssc-witness add" may have replaced.
 func (w *server) find(ctx context.Context, id string) *cluster {
 	w.mu.Lock()
-	c, err := w.clusters[id], error(nil)
+	c := w.clusters[id]
+	err := error(nil)
 	if c == nil && ctx.Err() == nil {
 		if c, err = w.open(ctx, id); err == nil {
 			w.clusters[id] = c

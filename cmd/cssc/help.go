@@ -46,7 +46,8 @@ func addHelp(root *cobra.Command) {
 	var showsAll bool
 	root.InitDefaultHelpCmd()
 	help, _, _ := root.Find([]string{"help"})
-	help.Short, help.Example = "Show the usage of a command", "  cssc help switchover\n  cssc help --all"
+	help.Short = "Show the usage of a command"
+	help.Example = "  cssc help switchover\n  cssc help --all"
 	help.Flags().BoolVar(&showsAll, "all", false, "list all commands")
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
 		switch hint := cli.ExpectedBy(help.Flags().Arg(0)); {

@@ -17,7 +17,9 @@ import (
 // Execute runs one command line of an adapter, whose commands all need root. It returns the exit status, which is 2 for a wrong line.
 func Execute(ctx context.Context, root *cobra.Command, args []string, stdout, stderr io.Writer) int {
 	status := 2
-	root.Version, root.SilenceErrors, root.SilenceUsage = release.Version(), true, true
+	root.Version = release.Version()
+	root.SilenceErrors = true
+	root.SilenceUsage = true
 	root.CompletionOptions.DisableDefaultCmd = true
 	root.PersistentPreRunE = func(command *cobra.Command, _ []string) error {
 		if err := command.ValidateRequiredFlags(); err != nil {

@@ -41,11 +41,13 @@ func (a *Agent) Publish(ctx context.Context, newest func() Report, changed <-cha
 		}
 		isDue := !slices.Equal(r.Replicas, sent) || time.Since(sentAt) >= repeatInterval
 		if isDue && a.client.ReportReplicas(ctx, a.service.Component, r.Replicas...) == nil {
-			sent, sentAt = r.Replicas, time.Now()
+			sent = r.Replicas
+			sentAt = time.Now()
 		}
 		isDue = !slices.Equal(r.SetAside, aside) || len(aside) > 0 && time.Since(asideAt) >= repeatInterval
 		if isDue && a.client.ReportSetAside(ctx, a.service.Component, r.SetAside...) == nil {
-			aside, asideAt = r.SetAside, time.Now()
+			aside = r.SetAside
+			asideAt = time.Now()
 		}
 		select {
 		case <-ctx.Done():

@@ -36,7 +36,9 @@ func (m *machine) savedState() *agreed.State {
 	}
 	if value != m.decodedOf {
 		state, err := agreed.Decode(value)
-		if m.decoded, m.decodedOf = state, value; err != nil {
+		m.decoded = state
+		m.decodedOf = value
+		if err != nil {
 			m.decoded = agreed.State{}
 		}
 	}
@@ -108,7 +110,8 @@ func (j *judge) isVoter(m *machine) bool {
 
 // hasMajority reports whether the machine reaches a majority of the votes, its own included.
 func (j *judge) hasMajority(m *machine) bool {
-	s, voters := m.settings(), j.voters()
+	s := m.settings()
+	voters := j.voters()
 	switch {
 	case m.agent() == nil || s == nil || s["nodes"] == m.name:
 		return m.agent() != nil && s != nil
@@ -122,7 +125,9 @@ func (j *judge) hasMajority(m *machine) bool {
 				(s.Lists(other.name) || other.isWitness() && s.Has("cssc_witness")) && j.world.find(lacksVote) != nil
 		}) == nil
 	}
-	reached, all, mayStand := 0, 0, m.hasLease()
+	reached := 0
+	all := 0
+	mayStand := m.hasLease()
 	for _, voter := range voters {
 		other := j.world.machine(string(voter.Node))
 		switch {
@@ -132,7 +137,8 @@ func (j *judge) hasMajority(m *machine) bool {
 		default:
 			reached++
 		}
-		all, mayStand = all+voter.Votes, mayStand || other == m
+		all = all + voter.Votes
+		mayStand = mayStand || other == m
 	}
 
 	return 2*reached > all && mayStand && j.node(m).blankAt == 0
@@ -161,7 +167,8 @@ func (h *hardware) knowsItsRemoval() bool {
 
 // isHealthy reports whether the machine has all that it needs to run a service.
 func (j *judge) isHealthy(m *machine, service string) bool {
-	own, reference := m.settings(), j.reference()
+	own := m.settings()
+	reference := j.reference()
 	if m.agent() == nil || !own.IsEligible(m.name) || !reference.IsEligible(m.name) || !isWanted(own, service) ||
 		!m.reachesClients() || !m.hasGoodDisk() && !m.servesUnsaved() || m.cannotPromote() ||
 		m.has(faultWatchdogFails) || m.isKeptOut() || m.system.isStopping || m.awaitsOtherGroup() || m.lacksAdapter() || m.knowsItsRemoval() {

@@ -51,7 +51,8 @@ func (a advice) inGroup(hasFlag bool) advice {
 	case a.step.Kind == "service-start":
 		a.machine = m.in(m.world.worldOf(a.step)).runnerOf(a.step.Option("unit"))
 	case hasFlag && a.step.Kind != "resume":
-		a.machine, a.step.Words = m.views[1], append(a.step.Words, "only")
+		a.machine = m.views[1]
+		a.step.Words = append(a.step.Words, "only")
 	default:
 		a.machine = m.cluster()
 	}
@@ -101,7 +102,8 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 		case match[1] == "there":
 			next.machine = cmp.Or(s.world.machine(nodePattern.FindString(text)), next.machine)
 		case (next.step.Has("accept-data-loss") || strings.HasPrefix(match[1], "with")) && !slices.Contains(candidates, next.machine):
-			next.machine, next.source = append(slices.Clone(candidates), next.machine)[0], ""
+			next.machine = append(slices.Clone(candidates), next.machine)[0]
+			next.source = ""
 		}
 		if next.step.Kind == "unlock" && len(fields) == 1 {
 			next.step.Words = []string{"on=" + next.machine.name}
@@ -157,7 +159,8 @@ func (s *session) isSentTo(m *machine) bool {
 // readDoctor runs the checks that need only the status. What they advise for a future loss is not for now.
 func (s *session) readDoctor(m *machine, status *levels.Status) (list []advice) {
 	var facts checks.Facts
-	facts.Agent.Value, facts.Config.Why = checks.Agent{Status: *status, Attention: diagnose.Local(status)}, "it is simulated"
+	facts.Agent.Value = checks.Agent{Status: *status, Attention: diagnose.Local(status)}
+	facts.Config.Why = "it is simulated"
 	for _, result := range checks.Examine(facts) {
 		if result.Verdict != checks.Pass && !strings.Contains(result.Text, " is lost: ") {
 			list = append(list, s.adviceIn(result.Text+"\n"+strings.Join(result.Do, "\n"), m)...)
@@ -228,19 +231,24 @@ func (s *session) tryCommands() {
 
 			continue
 		}
-		next, lastStep, term := list[i], j.lastStep, list[i].machine.savedRecord().Term
+		next := list[i]
+		lastStep := j.lastStep
+		term := list[i].machine.savedRecord().Term
 		s.isWayOutNamed = s.isWayOutNamed || !slices.Contains([]string{"sync", "start", "service-start", "unlock", "sequence"}, next.step.Kind)
 		if err := s.follow(next); err != nil {
 			if hadNoEffect(err) {
 				j.lastStep = lastStep
 			}
-			s.tried, refused = append(s.tried, next.String()+": refused"), append(refused, next.String())
+			s.tried = append(s.tried, next.String()+": refused")
+			refused = append(refused, next.String())
 			s.adviceNotes = append(s.adviceNotes, "refused:"+next.step.Kind)
 			fromRefusals = append(fromRefusals, s.adviceIn(err.Error(), next.machine)...)
 
 			continue
 		}
-		s.tried, fromRefusals, refused = append(s.tried, next.String()+": done"), nil, nil
+		s.tried = append(s.tried, next.String()+": done")
+		fromRefusals = nil
+		refused = nil
 		s.done[next.String()] = term
 		if s.world.await(j.calmTime(), s.isDone) {
 			break
@@ -274,7 +282,8 @@ func isRefusal(err error) bool {
 // isNamedSteadily lets the cluster come to rest, and reports whether the command is still named, with nothing under way and no fault that
 // keeps a running node from knowing what another one would accept.
 func (s *session) isNamedSteadily(a advice) bool {
-	w, term := s.world, a.machine.savedRecord().Term
+	w := s.world
+	term := a.machine.savedRecord().Term
 	isUnsteady := func(m *machine) bool {
 		return m.system != nil && (!m.worksWith(a.machine.in(w)) || m.has(faultPortClosed) || m.isErratic() || m.system.isStopping)
 	}

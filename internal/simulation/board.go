@@ -18,11 +18,13 @@ type fencePort struct{ p *process }
 
 func (f fencePort) Run(ctx context.Context, request fence.Request) (result fence.Result) {
 	err := f.p.do(func() error {
-		w, target := f.p.world, f.p.world.machine(string(request.Device.Node))
+		w := f.p.world
+		target := f.p.world.machine(string(request.Device.Node))
 		if target.has(faultBoardFails) || w.plant == plantRefusedPowerOff && request.Action == levels.FenceActionOff {
 			return cmp.Or(f.p.sleep(ctx, boardTime), errors.New("unable to obtain correct plug status"))
 		}
-		takes, askedAt := cmp.Or(target.faults[fault{kind: faultBoardSlow}], boardTime), w.now()
+		takes := cmp.Or(target.faults[fault{kind: faultBoardSlow}], boardTime)
+		askedAt := w.now()
 		w.after(takes, func() {
 			if request.Action == levels.FenceActionOff && ctx.Err() != nil {
 				w.judge.noteLateFence()

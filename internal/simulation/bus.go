@@ -55,14 +55,16 @@ func (s *system) send(deliver func(*process)) {
 	if p == nil {
 		return
 	}
-	previous, delivered := p.lastMessage, make(chan struct{})
+	previous := p.lastMessage
+	delivered := make(chan struct{})
 	p.lastMessage = delivered
 	s.world.running.Go(func() {
 		defer close(delivered)
 		if previous != nil {
 			<-previous
 		}
-		if p.waitRunning(); p.life.Err() == nil {
+		p.waitRunning()
+		if p.life.Err() == nil {
 			deliver(p)
 		}
 	})
@@ -79,11 +81,14 @@ func (p *process) greetClients() {
 // restartBus ends all connections. The programs return one after the other.
 func (b *boot) restartBus() {
 	for _, s := range b.systems {
-		if s.send(func(p *process) { p.agent.BusLost() }); s.process != nil {
+		s.send(func(p *process) { p.agent.BusLost() })
+		if s.process != nil {
 			s.process.startAdapter()
 		}
 		for i, g := range s.programs() {
-			g.client, g.isRegistered, g.answers = "", false, nil
+			g.client = ""
+			g.isRegistered = false
+			g.answers = nil
 			g.after(100*time.Millisecond+time.Duration((i+s.index)%3)*600*time.Millisecond, g.connect)
 		}
 	}

@@ -76,7 +76,8 @@ func (j *judge) mayPassFailures() bool {
 
 // noteCall precedes each call of a program.
 func (j *judge) noteCall(g *program, c *call) {
-	u, m := g.unit, g.unit.system.machine
+	u := g.unit
+	m := g.unit.system.machine
 	isSame := func(old *call) bool {
 		return old.Position == c.Position && old.Info.Role == c.Info.Role && old.Info.Term == c.Info.Term && old.isOK && old.acceptedAt != 0
 	}
@@ -134,7 +135,9 @@ func (j *judge) hasFinished(calls []*call, level levels.Level, next *call) bool 
 
 // noteProgramStop precedes the stop or the kill of a program by cssc.
 func (j *judge) noteProgramStop(u *unit) {
-	s, g, isKnown := u.system, u.program, u.knownAt != 0
+	s := u.system
+	g := u.program
+	isKnown := u.knownAt != 0
 	u.knownAt = 0
 	switch {
 	case g == nil || !isKnown || !u.isActive() || g.isOfMaster || s.settings().Role(u.short) != "all" ||
@@ -158,7 +161,8 @@ func (j *judge) mayBeLeaving(m *machine) bool {
 
 // hasDemoted reports whether the agent has accepted the success of both demote calls, and the node has not been promoted since.
 func (g *program) hasDemoted() bool {
-	s, done := g.unit.system, map[levels.Level]bool{}
+	s := g.unit.system
+	done := map[levels.Level]bool{}
 	for _, c := range g.calls {
 		if c.leadsToMaster() {
 			clear(done)
@@ -198,7 +202,8 @@ func (j *judge) checkReturn(u *unit) {
 }
 
 func (j *judge) checkOwnStatus(u *unit) {
-	m, claim := u.system.machine, ""
+	m := u.system.machine
+	claim := ""
 	if p := m.agent(); p != nil && !m.has(faultDiskSlow) && p.agent.Status() != nil {
 		claim = j.falseProgramClaim(u, p.agent.Status())
 	}

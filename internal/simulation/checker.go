@@ -66,7 +66,8 @@ func (*checker) SetDeadline(time.Time) error     { return nil }
 
 func (c *checker) Close() error {
 	c.p.world.locked(func() {
-		c.isClosed, c.checks = true, nil
+		c.isClosed = true
+		c.checks = nil
 		c.p.checkers = slices.DeleteFunc(c.p.checkers, func(other *checker) bool { return other == c })
 	})
 	notify(c.readable)
@@ -77,7 +78,8 @@ func (c *checker) Close() error {
 func (c *checker) Read(buffer []byte) (size int, err error) {
 	for size == 0 && err == nil {
 		c.p.world.locked(func() {
-			if size, _ = c.output.Read(buffer); c.isClosed {
+			size, _ = c.output.Read(buffer)
+			if c.isClosed {
 				err = io.EOF
 			}
 		})
@@ -141,7 +143,8 @@ func (c *checker) schedule(k *check, delay time.Duration) {
 	}
 	k.isDue = true
 	c.p.after(delay, func() {
-		if k.isDue = false; c.p.isKilled() || !slices.Contains(c.checks, k) {
+		k.isDue = false
+		if c.p.isKilled() || !slices.Contains(c.checks, k) {
 			return
 		}
 		if isSteady := k.attempt(c.p.system); !isSteady {
@@ -172,7 +175,8 @@ func (k *check) attempt(s *system) (isSteady bool) {
 	if k.IsTrial { // the default group tries the checks of all
 		s = s.of(s.world.worldOf(history.Step{Words: []string{"unit=" + strings.TrimSuffix(k.Check.Unit, ".service")}}).group)
 	}
-	zero, u := time.Unix(0, 0), s.systemd.unit(k.Check.Unit)
+	zero := time.Unix(0, 0)
+	u := s.systemd.unit(k.Check.Unit)
 	next := verdict.Attempt{At: zero.Add(s.uptime())}
 	if u != nil {
 		next.UnitStarted = zero.Add(u.activeAt)
@@ -181,19 +185,24 @@ func (k *check) attempt(s *system) (isSteady bool) {
 	case k.Check.Unit != "" && !u.isActive():
 		next.Idle = "its unit is not active"
 	case k.Check.Kind == config.CheckPort && !s.hasCarrier(k.port()):
-		next.Idle, k.watchesOneNode = "it has no carrier", false
+		next.Idle = "it has no carrier"
+		k.watchesOneNode = false
 	case u != nil && k.Check.Name == "wrong":
 		next.Failure = "connection refused"
 	case u.works() && u.has(faultErrors):
-		next.Failure, next.Kind = "HTTP status 500", levels.CheckWrongAnswer
+		next.Failure = "HTTP status 500"
+		next.Kind = levels.CheckWrongAnswer
 	case k.passes(s, u):
 		if u != nil {
-			u.hasPassed, s.world.judge.ever["passed"] = true, true
+			u.hasPassed = true
+			s.world.judge.ever["passed"] = true
 		}
 	case u.works():
-		next.Failure, next.Kind = "HTTP status 502", levels.CheckBackendFailed
+		next.Failure = "HTTP status 502"
+		next.Kind = levels.CheckBackendFailed
 	case u != nil && u.has(faultBusy) && !u.isHung:
-		next.Failure, next.CPUTime = "no answer", s.uptime()
+		next.Failure = "no answer"
+		next.CPUTime = s.uptime()
 	default:
 		next.Failure = "the attempt has failed"
 	}

@@ -15,7 +15,9 @@ const checkpointInterval = 3 * time.Second
 func startCheckpoints(u *unit) {
 	ctx, cancel := context.WithCancel(context.Background())
 	u.endProgram = cancel
-	w, term, hasRead := u.system.world, u.system.run.term, false
+	w := u.system.world
+	term := u.system.run.term
+	hasRead := false
 	w.spawn(func() {
 		for delay := jobTime; w.sleep(ctx, delay+u.system.skew); delay = checkpointInterval {
 			switch process := u.system.agent(); {
@@ -37,7 +39,8 @@ func (p *process) saveCheckpoint(ctx context.Context, term levels.Term) {
 	w := p.world
 	l := &w.judge.ledger
 	l.checkpoints++
-	number, epoch := l.checkpoints, l.epoch
+	number := l.checkpoints
+	epoch := l.epoch
 	var err error
 	w.unlocked(func() { _, err = p.agent.SetCheckpoint(ctx, "web", term, []byte(strconv.Itoa(number))) })
 	if (err == nil || w.plant == plantEarlyCheckpoint) && !p.isKilled() && epoch == l.epoch {

@@ -69,7 +69,8 @@ func (j *judge) isPlainChoice(m *machine) bool {
 
 // ask is one request of a client.
 func (j *judge) ask(c *client) {
-	w, now := j.world, j.world.now()
+	w := j.world
+	now := j.world.now()
 	if j.isServed(c.service) {
 		if c.downSince != 0 {
 			w.log("the client of %s is served", c.service)
@@ -78,7 +79,8 @@ func (j *judge) ask(c *client) {
 
 		return
 	}
-	if j.lastOutage = now; c.downSince == 0 {
+	j.lastOutage = now
+	if c.downSince == 0 {
 		w.log("the client of %s is not served", c.service)
 		c.downSince = now
 	}

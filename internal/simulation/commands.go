@@ -53,7 +53,8 @@ func (s shell) subject() *machine {
 
 // operate requests an operation and waits for its end. The error of one that has begun is errFailed.
 func (s shell) operate(ctx context.Context, node levels.NodeID, request levelsmachine.OperationRequested) error {
-	request.By, request.Force = requester, request.Force || s.step.Has("force")
+	request.By = requester
+	request.Force = request.Force || s.step.Has("force")
 	var id levels.OperationID
 	s.order.isInTransit = true
 	err := s.call(func() (err error) {
@@ -120,9 +121,12 @@ func (s shell) rollingReboot(ctx context.Context) error {
 }
 
 func (s shell) lock(ctx context.Context) error {
-	m, kind, wanted := s.subject(), levels.OperationDisqualify, lockSet
+	m := s.subject()
+	kind := levels.OperationDisqualify
+	wanted := lockSet
 	if s.step.Kind == "unlock" {
-		kind, wanted = levels.OperationQualify, lockClear
+		kind = levels.OperationQualify
+		wanted = lockClear
 	}
 	orders := &s.nodes[m.index]
 	before := orders.lock
@@ -132,13 +136,16 @@ func (s shell) lock(ctx context.Context) error {
 	s.dismiss(m)
 	orders.lockCommands++
 	orders.locksOpen++
-	number, isAlone := orders.lockCommands, orders.locksOpen == 1
+	number := orders.lockCommands
+	isAlone := orders.locksOpen == 1
 	err := s.operate(ctx, m.id(), levelsmachine.OperationRequested{Kind: kind})
-	switch orders.locksOpen--; {
+	orders.locksOpen--
+	switch {
 	case orders.lockCommands != number || !isAlone:
 		orders.lock = lockUnknown
 	case err == nil:
-		if orders.lock = wanted; wanted == lockSet {
+		orders.lock = wanted
+		if wanted == lockSet {
 			m.checkWithdrawn("lock")
 		}
 	case hadNoEffect(err):
@@ -155,11 +162,15 @@ func (s shell) shutdown(ctx context.Context) error {
 			request.Mode = mode
 		}
 	}
-	node, leaving := s.subject().id(), []*machine{s.subject()}
+	node := s.subject().id()
+	leaving := []*machine{s.subject()}
 	if s.step.Kind == "shutdown-all" {
-		node, leaving, request.Kind = "", s.world.machines, levels.OperationClusterShutdown
+		node = ""
+		leaving = s.world.machines
+		request.Kind = levels.OperationClusterShutdown
 		for _, w := range s.world.worlds {
-			w.judge.ledger.allStoppedAt, w.judge.ledger.isStopForced = w.now(), s.step.Has("force")
+			w.judge.ledger.allStoppedAt = w.now()
+			w.judge.ledger.isStopForced = s.step.Has("force")
 		}
 	}
 	for _, m := range leaving {
@@ -198,7 +209,8 @@ func (s shell) failover(ctx context.Context) error {
 	if s.step.Has("last-resort") {
 		return s.lastResort(ctx)
 	}
-	m, j := s.process.machine, &s.world.judge
+	m := s.process.machine
+	j := &s.world.judge
 	request := levels.FailoverRequest{
 		Fenced: s.named("fenced"), By: requester, AcceptsDataLoss: s.step.Has("accept-data-loss"), Force: s.step.Has("force"),
 	}
@@ -226,7 +238,8 @@ func (s shell) failover(ctx context.Context) error {
 		}
 	}
 	if request.AcceptsDataLoss {
-		j.ledger.acceptedOn, j.ledger.members = m, nil
+		j.ledger.acceptedOn = m
+		j.ledger.members = nil
 	}
 
 	return err
@@ -238,10 +251,13 @@ func (s shell) lastResort(ctx context.Context) error {
 		s.pullPlugs(s.process.machine)
 	}
 	for _, own := range s.concerned() {
-		m, l := own.process.machine, &own.world.judge.ledger
+		m := own.process.machine
+		l := &own.world.judge.ledger
 		if own.world.find(func(other *machine) bool { return other != m && other.isMaster() }) == nil {
 			own.declareOff(m, func(other *machine) bool { return other != m && !other.talksTo(m) })
-			l.acceptedOn, l.members, l.isSetLost = m, nil, l.isSetLost || m.knowsNoSet()
+			l.acceptedOn = m
+			l.members = nil
+			l.isSetLost = l.isSetLost || m.knowsNoSet()
 		}
 	}
 
@@ -254,7 +270,8 @@ func (s shell) noteStatement(fenced string) {
 	if fenced == "" {
 		return
 	}
-	m, j := s.process.machine, &s.world.judge
+	m := s.process.machine
+	j := &s.world.judge
 	s.declareOff(m, func(other *machine) bool { return slices.Contains(strings.Split(fenced, ","), other.name) })
 	if j.except("unknown-set", m.settings().Has(database) && m.knowsNoSet()) {
 		j.ledger.isSetLost = true // the cluster continues with the newest state of the nodes that remain
@@ -300,7 +317,8 @@ func (s shell) voterForget(ctx context.Context) error {
 func (s shell) pause(ctx context.Context) error {
 	const slack = 15 * time.Second
 	s.step.Words = slices.Concat(s.step.Words, []string{"for=1h"}) // the default; the first one counts
-	before, length := s.pausedUntil, s.step.Duration("for")
+	before := s.pausedUntil
+	length := s.step.Duration("for")
 	end := max(before, s.world.now()+length+slack)
 	s.pausedUntil = end
 	wasSteady := s.world.now()-s.world.judge.troubledAt > s.world.judge.calmTime()/2 && s.world.judge.isWhole()
@@ -360,7 +378,8 @@ func (s shell) startService(ctx context.Context) error {
 
 // sequence retries, skips or aborts the run of the node. A skip leaves a unit to the operator, as on_failure = "continue" does.
 func (s shell) sequence(ctx context.Context) error {
-	a, sequence := s.process.agent, levels.Promote
+	a := s.process.agent
+	sequence := levels.Promote
 	if status := a.Status(); status != nil && status.Run != nil && !s.step.Has("promote") {
 		sequence = status.Run.Sequence
 	}

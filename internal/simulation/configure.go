@@ -50,8 +50,10 @@ func (s shell) applyChanges(ctx context.Context, changes ...string) error {
 
 func (s shell) applySettings(ctx context.Context, next history.Settings, request levels.ApplyRequest) (levels.ApplyResult, error) {
 	j := &s.world.cluster().judge
-	begin, hadID := s.world.now(), s.process.settings().WitnessID()
-	request.File, request.By = []byte(next.TOML()), requester
+	begin := s.world.now()
+	hadID := s.process.settings().WitnessID()
+	request.File = []byte(next.TOML())
+	request.By = requester
 	request.KeepKeys = !s.step.Has("rotate") || s.world.plant == plantKeptKeys // other histories list a removed node again without a join
 	s.dismissAll()
 	var result levels.ApplyResult
@@ -61,7 +63,9 @@ func (s shell) applySettings(ctx context.Context, next history.Settings, request
 		return err
 	})
 	if err == nil && result.Generation > result.Base {
-		j.ledger.edits[next["edit"]], j.ledger.applyBegin, j.ledger.applyEnd = s.world.now(), begin, s.world.now()
+		j.ledger.edits[next["edit"]] = s.world.now()
+		j.ledger.applyBegin = begin
+		j.ledger.applyEnd = s.world.now()
 		for _, w := range s.world.worlds {
 			w.judge.ledger.applied = next.Of(w.group)
 		}
@@ -122,7 +126,8 @@ func (s shell) removeNode(ctx context.Context) error {
 	}
 
 	j := &s.world.judge
-	next, wasListed := removal{m, j.ledger.epoch}, j.reference().Lists(m.name) && s.process.settings().Lists(m.name)
+	next := removal{m, j.ledger.epoch}
+	wasListed := j.reference().Lists(m.name) && s.process.settings().Lists(m.name)
 	err := s.applyChanges(ctx, "nodes="+strings.Join(nodes, ","))
 	if err == nil && wasListed && s.step.Has("rotate") {
 		j.removals = append(j.removals, next)
@@ -134,7 +139,8 @@ func (s shell) removeNode(ctx context.Context) error {
 // join takes the token of the master, or else of another member, or of the one that a refusal names. A new node, and any with the flag
 // force, first leaves its cluster.
 func (s shell) join(ctx context.Context) error {
-	m, w := s.process.machine, s.world
+	m := s.process.machine
+	w := s.world
 	isMember := func(other *machine) bool {
 		return other != m && other.listener() != nil && other.settings().Lists(m.name)
 	}
@@ -166,7 +172,8 @@ func (s shell) join(ctx context.Context) error {
 	}
 	err := s.call(join)
 	if _, name, isNamed := strings.Cut(fmt.Sprint(err), "join with the token of "); isNamed && isMember(w.machine(name)) {
-		m.etc.keys, request.Address = w.machine(name).etc.keys, history.AddressOf(name)
+		m.etc.keys = w.machine(name).etc.keys
+		request.Address = history.AddressOf(name)
 		err = s.call(join)
 	}
 	if !mustLeave && errors.Is(err, levels.ErrRefused) && member.state.vote != nil && member.state.vote.OutdatedBy != "" &&

@@ -28,7 +28,8 @@ type primary struct {
 func startPrimary(u *unit) {
 	ctx, cancel := context.WithCancel(context.Background())
 	u.endProgram = cancel
-	p, w := &primary{unit: u, term: u.system.run.term}, u.system.world
+	p := &primary{unit: u, term: u.system.run.term}
+	w := u.system.world
 	w.spawn(func() {
 		for delay := jobTime; w.sleep(ctx, delay+u.system.skew); delay = writeInterval {
 			if u.works() && u.system.isRunning() {
@@ -60,7 +61,8 @@ func (p *primary) step(ctx context.Context) {
 		if standby != s.machine && p.follows(standby.id()) {
 			standby.writes = s.writes
 			if !slices.Contains(p.awaited, standby.id()) {
-				p.awaited, p.isConfirmed = append(p.awaited, standby.id()), false
+				p.awaited = append(p.awaited, standby.id())
+				p.isConfirmed = false
 			}
 		}
 	}

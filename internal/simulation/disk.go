@@ -47,7 +47,10 @@ type bootFile struct {
 	incarnation string
 }
 
-func (d *stateDisk) loseUnsynced() { d.unsynced, d.alerts = nil, bootFile{} }
+func (d *stateDisk) loseUnsynced() {
+	d.unsynced = nil
+	d.alerts = bootFile{}
+}
 
 // completeWrites is what the kernel does after the writer was killed.
 func (d *stateDisk) completeWrites() {
@@ -140,7 +143,8 @@ func (s storePort) LoadBoot() (*store.BootState, error) {
 		if s.p.run.snapshot == nil {
 			return nil
 		}
-		state.Serial, state.Events = s.p.run.serial, slices.Clone(s.p.run.events)
+		state.Serial = s.p.run.serial
+		state.Events = slices.Clone(s.p.run.events)
 
 		return json.Unmarshal(s.p.run.snapshot, &state.Machine)
 	})
@@ -152,7 +156,8 @@ func (s storePort) Append(events []store.LoggedEvent) error {
 
 func (s storePort) Snapshot(state *store.BootState) error {
 	return s.p.do(func() (err error) {
-		s.p.run.serial, s.p.run.events = state.Serial, nil
+		s.p.run.serial = state.Serial
+		s.p.run.events = nil
 		s.p.run.snapshot, err = json.Marshal(state.Machine)
 
 		return err
@@ -201,7 +206,8 @@ func savedVote(state *election.State) *election.State {
 	saved := *state
 	saved.Record.Voters = slices.Clone(state.Record.Voters)
 	if saved.Record.Version == 0 || saved.Value.Serial == 0 {
-		saved.Value, saved.Pause = election.Value{}, election.PauseTimer{}
+		saved.Value = election.Value{}
+		saved.Pause = election.PauseTimer{}
 	}
 
 	return &saved

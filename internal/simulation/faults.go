@@ -119,7 +119,8 @@ func (m *machine) repair() {
 
 // inject performs a step that is no command on a machine.
 func (m *machine) inject(step history.Step) {
-	w, name := m.world, step.Option("unit")
+	w := m.world
+	name := step.Option("unit")
 	w.noteEver(step.Kind)
 	if step.Kind != "restart-agent" && step.Kind != "os-reboot" && step.Kind != "restart-bus" {
 		m.noteTrouble(fault{step.Kind, name})
@@ -176,7 +177,8 @@ func (m *machine) injectRunning(step history.Step) {
 	if !m.isRunning() {
 		return
 	}
-	s, p := m.cluster().system, m.cluster().agent()
+	s := m.cluster().system
+	p := m.cluster().agent()
 	switch u := m.system.systemd.unit(unitOf(step.Option("unit"))); {
 	case step.Kind == "os-reboot":
 		s.announceShutdown()
@@ -200,7 +202,8 @@ func (m *machine) injectRunning(step history.Step) {
 	case step.Kind == "hang-agent" && p != nil:
 		p.suspend()
 		s.after(hangLimit, func() {
-			if p.exit(errKilled); m.settings().Has("available") { // the hang has used up restart_grace
+			p.exit(errKilled)
+			if m.settings().Has("available") { // the hang has used up restart_grace
 				m.noteTrouble(fault{kind: step.Kind})
 			}
 		})
@@ -233,8 +236,11 @@ func (m *machine) split(step history.Step) {
 func (m *machine) wipe(step history.Step) {
 	m.powerOff()
 	for _, own := range m.views {
-		if own.state = (stateDisk{}); step.Kind == "reinstall" {
-			own.etc, own.own, own.writes = etcFiles{}, nil, 0
+		own.state = (stateDisk{})
+		if step.Kind == "reinstall" {
+			own.etc = etcFiles{}
+			own.own = nil
+			own.writes = 0
 			maps.DeleteFunc(own.faults, func(f fault, _ time.Duration) bool { return f.isOfUnit() })
 		}
 	}

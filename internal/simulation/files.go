@@ -35,7 +35,8 @@ func (m *machine) writeConfig(text string) {
 	if !strings.Contains(text, "[local]") {
 		text = config.JoinLocal(text, fmt.Sprintf("node = %q\n", m.name))
 	}
-	m.etc.text, m.etc.settings = text, history.SettingsOf(text)
+	m.etc.text = text
+	m.etc.settings = history.SettingsOf(text)
 	for _, view := range m.views {
 		view.own = m.etc.settings.Of(view.world.group)
 		view.world.judge.noteFile(view)

@@ -156,7 +156,8 @@ func (g groupsPort) Run(ctx context.Context, group string, create func(agent.Opt
 func (g groupsPort) Remove(ctx context.Context, group string) error {
 	_ = g.p.do(func() error { // the reload fails too
 		s := g.p.of(group)
-		s.run, s.guard = runFiles{}, guard{system: s}
+		s.guard = guard{system: s}
+		s.run = runFiles{}
 
 		return nil
 	})

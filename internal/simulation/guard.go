@@ -30,13 +30,15 @@ type guard struct {
 // inspect acts on the lease record.
 func (g *guard) inspect() {
 	s := g.system
-	record, now := s.run.lease, s.leaseNow()
+	record := s.run.lease
+	now := s.leaseNow()
 	g.stopInOrder(record, now)
 	switch {
 	case !record.Held:
 		g.members = nil
 		if g.watchdog.Term != 0 {
-			g.watchdog.Term, s.state.armedIn = 0, ""
+			g.watchdog.Term = 0
+			s.state.armedIn = ""
 		}
 	case record.Due(now) && record.MayOutlast && g.endedTerm != record.Term && slices.ContainsFunc(s.systemd.units, g.isStopping):
 		s.after(time.Second/4, g.inspect)
@@ -70,7 +72,8 @@ func (g *guard) stopInOrder(record lease.Record, now int64) {
 func (g *guard) noteEnded(u *unit) {
 	s := g.system
 	if s.run.guardedTerm != s.run.lease.Term {
-		s.run.guardedTerm, s.run.endedByGuard = s.run.lease.Term, nil
+		s.run.guardedTerm = s.run.lease.Term
+		s.run.endedByGuard = nil
 	}
 	if u.isRunning() && !slices.Contains(s.run.endedByGuard, u.name) {
 		s.run.endedByGuard = append(s.run.endedByGuard, u.name)
@@ -158,7 +161,8 @@ type watchdogPort struct{ p *process }
 func (w watchdogPort) Ask(_ context.Context, request watchdog.Request) (state watchdog.State, err error) {
 	p := w.p
 	err = p.do(func() error {
-		device, record := &p.guard.watchdog, p.run.lease
+		device := &p.guard.watchdog
+		record := p.run.lease
 		switch {
 		case request.Term != 0 && (!record.Held || record.Due(p.leaseNow()) || record.Term != request.Term):
 			return fmt.Errorf("this node has no lease for term %d", request.Term)
@@ -184,7 +188,9 @@ func (w watchdogPort) CountBoot(now levels.Instant) (budget watchdog.Budget, isN
 	err = w.p.do(func() error {
 		disk := &w.p.state
 		budget = disk.budget.Count(w.p.incarnation, disk.armedIn, now)
-		if isNew, disk.budget = budget != disk.budget, budget; disk.armedIn != w.p.incarnation {
+		isNew = budget != disk.budget
+		disk.budget = budget
+		if disk.armedIn != w.p.incarnation {
 			disk.armedIn = ""
 		}
 

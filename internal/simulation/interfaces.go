@@ -112,7 +112,8 @@ func (k *check) passesPort(s *system) bool {
 			answers++
 		}
 	}
-	k.hasHeardNode, k.hasLostAnswers = k.hasHeardNode || answers > 0, answers == 0
+	k.hasHeardNode = k.hasHeardNode || answers > 0
+	k.hasLostAnswers = answers == 0
 	k.hasLostPeer = k.hasHeardNode && answers == 0 && s.world.isPairWithTwoPorts()
 	if k.isUntested = !s.reachesGateway(k.port()); !k.isUntested {
 		k.watchesOneNode = false
@@ -133,7 +134,8 @@ func (w *world) isPairWithTwoPorts() bool {
 
 // noteCarrier follows a new carrier. The first boot is exempt, so that a history begins with a working cluster.
 func (m *machine) noteCarrier(p port) {
-	w, blocked := m.world.worldOf(history.Step{}), fault{faultBlocked, string(p)}
+	w := m.world.worldOf(history.Step{})
+	blocked := fault{faultBlocked, string(p)}
 	if !w.judge.initial.Has("spanning_tree") || w.judge.isLastPhase || !slices.Contains(portsOf(w.judge.reference()), p) {
 		return
 	}

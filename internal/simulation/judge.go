@@ -123,7 +123,11 @@ type nodeRecord struct {
 }
 
 func (j *judge) init(w *world, settings history.Settings) {
-	j.findings, j.world, j.initial, j.ever, j.always = &w.findings, w, settings, map[string]bool{}, map[string]bool{}
+	j.findings = &w.findings
+	j.world = w
+	j.initial = settings
+	j.ever = map[string]bool{}
+	j.always = map[string]bool{}
 	for key := range settings {
 		j.always[key] = true
 	}
@@ -133,7 +137,8 @@ func (j *judge) init(w *world, settings history.Settings) {
 	for _, service := range history.Services() {
 		j.clients = append(j.clients, &client{service: service})
 	}
-	j.ledger.edits, j.ledger.applied = map[string]time.Duration{"": 0}, settings
+	j.ledger.edits = map[string]time.Duration{"": 0}
+	j.ledger.applied = settings
 }
 
 func (j *judge) node(m *machine) *nodeRecord { return &j.nodes[m.index] }
@@ -198,7 +203,10 @@ func (j *judge) watch(ctx context.Context) {
 
 // noteStep gives cssc the stated time anew.
 func (j *judge) noteStep() {
-	j.lastStep, j.isSingleFault, j.isHandingOver, j.isHandoverFault = j.world.now(), false, false, false
+	j.lastStep = j.world.now()
+	j.isSingleFault = false
+	j.isHandingOver = false
+	j.isHandoverFault = false
 }
 
 func (j *judge) noteCommand(kind string) {
@@ -214,8 +222,12 @@ func (j *judge) isCalm() bool {
 // noteFault is noteStep for a step after which nobody knows what doing nothing would have brought.
 func (j *judge) noteFault() {
 	j.faultSteps++
-	j.isSingleFault, j.isHandoverFault, j.isHandingOver = j.isCalm() && !j.world.operator.mayBePaused(), j.isHandingOver, false
-	j.lastStep, j.lastFault, j.troubledAt = j.world.now(), j.world.now(), j.world.now()
+	j.isSingleFault = j.isCalm() && !j.world.operator.mayBePaused()
+	j.isHandoverFault = j.isHandingOver
+	j.isHandingOver = false
+	j.lastStep = j.world.now()
+	j.lastFault = j.world.now()
+	j.troubledAt = j.world.now()
 	for _, w := range j.world.worlds {
 		for _, c := range w.judge.clients {
 			c.harm = nil
@@ -235,7 +247,8 @@ func (j *judge) noteFile(m *machine) {
 	j.noteListed()
 	j.longestLease = max(j.longestLease, settings.Lease())
 	for key, value := range settings {
-		j.ever[key], j.ever[key+"="+value] = true, true
+		j.ever[key] = true
+		j.ever[key+"="+value] = true
 	}
 	for key := range j.always {
 		j.always[key] = j.always[key] && settings.Has(key)
@@ -257,7 +270,8 @@ func (h *hardware) noteWipe() {
 func (j *judge) noteWipe(m *machine) {
 	j.noteEvent(m, "wiped")
 	j.noteLostFiles(m, false)
-	j.node(m).blankAt, m.absence = j.world.now(), nil
+	j.node(m).blankAt = j.world.now()
+	m.absence = nil
 	j.noteSetChange(nil, []levels.NodeID{m.id()})
 	kept := 0
 	for _, other := range j.world.machines {
@@ -276,7 +290,8 @@ func (j *judge) checkContacts() {
 	w := j.world
 	j.checkMasters()
 	for _, m := range w.resolve("all") {
-		record, master := j.node(m), j.lastMaster
+		record := j.node(m)
+		master := j.lastMaster
 		if m.agent() == nil || w.find(func(other *machine) bool { return other.system != nil && !m.hasClearLink(other) }) != nil {
 			record.silentAt = w.now()
 		}
@@ -306,7 +321,9 @@ func (j *judge) hasLostUnsavedVote(m *machine) bool {
 
 // followTrouble notes the state of a machine that gives cssc a reason to act.
 func (j *judge) followTrouble(m *machine) {
-	w, s, record := j.world, m.system, j.node(m)
+	w := j.world
+	s := m.system
+	record := j.node(m)
 	isFaulty := len(m.faults) > 0 || m.lacksAdapter() || s != nil && slices.ContainsFunc(s.systemd.units, func(u *unit) bool {
 		return u.isOutOfOrder() || u.hasOutlastedStop && m.hasLease() && u.isService() && isWanted(s.run.settings, u.short)
 	})

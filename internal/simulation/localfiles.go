@@ -51,7 +51,8 @@ func (j *judge) filesOf(service string) *localFiles {
 
 // write performs the step of that name.
 func (m *machine) write(step history.Step) {
-	j, service := &m.world.judge, step.Option("unit")
+	j := &m.world.judge
+	service := step.Option("unit")
 	if j.filesOf(service) == nil {
 		j.files = append(j.files, &localFiles{service: service})
 	}
@@ -71,7 +72,8 @@ func (u *unit) saveAtStop() {
 }
 
 func (u *unit) save() {
-	m, j := u.system.machine, &u.system.world.judge
+	m := u.system.machine
+	j := &u.system.world.judge
 	files := j.filesOf(u.short)
 	if u.savedAt <= u.startedAt {
 		m.world.log("%s: %s saves a file", m.name, u.name)
@@ -125,13 +127,15 @@ func (j *judge) followOwed(files *localFiles) {
 	case u.system.isOver() || u.savedAt <= u.startedAt || !u.isRunning():
 		files.owed = nil
 	default:
-		f.since, f.isLate = j.world.now(), true
+		f.since = j.world.now()
+		f.isLate = true
 	}
 }
 
 // hindersRecord reports whether a fault keeps the master from telling the cluster about a file. A restart of a program is none.
 func (j *judge) hindersRecord(s *system) bool {
-	m, settings := s.machine, s.run.settings
+	m := s.machine
+	settings := s.run.settings
 	eligible := slices.DeleteFunc(settings.Nodes(), func(node string) bool { return !settings.IsEligible(node) })
 	if m.isStruckDown || s.stopsUnattended || m.has(faultAgentStopped) || m.has(faultBlindChecker) || !m.hasGoodDisk() || m.isLossy() ||
 		len(eligible) < 2 {
@@ -147,7 +151,8 @@ func (j *judge) hindersRecord(s *system) bool {
 
 // followHolders forgets where the files were, when a master has had the time to record that they no longer count or are its own.
 func (j *judge) followHolders(files *localFiles) {
-	now, master := j.world.now(), j.lastMaster
+	now := j.world.now()
+	master := j.lastMaster
 	if master == nil || !master.isMaster() || master.agent() == nil || j.hindersRecord(master.system) || !master.runsServices() ||
 		master.system.run.settings.String() != j.reference().String() || j.world.operator.mayBePaused() {
 		files.steadySince = now
@@ -155,7 +160,9 @@ func (j *judge) followHolders(files *localFiles) {
 	switch {
 	case now < max(files.steadySince, j.lastStep)+noticeTime:
 	case !isObserved(j.reference(), files.service):
-		files.holders, files.isWaived, files.isDeleted = nil, false, false
+		files.holders = nil
+		files.isWaived = false
+		files.isDeleted = false
 	case len(files.holders) > 0 && files.service != history.Exporter:
 		files.holders = []*machine{master}
 	}
@@ -163,7 +170,8 @@ func (j *judge) followHolders(files *localFiles) {
 
 // checkFiles follows the start of a service of the master.
 func (j *judge) checkFiles(u *unit) {
-	m, files := u.system.machine, j.filesOf(u.short)
+	m := u.system.machine
+	files := j.filesOf(u.short)
 	if files == nil {
 		return
 	}
@@ -241,7 +249,8 @@ func (j *judge) misreportsFiles(m *machine, status *levels.Status) bool {
 
 // lacksOptional reports whether a master does not run the optional service, although no other machine has files of it.
 func (j *judge) lacksOptional(m *machine) bool {
-	files, u := j.filesOf(history.Exporter), m.system.systemd.unit(unitOf(history.Exporter))
+	files := j.filesOf(history.Exporter)
+	u := m.system.systemd.unit(unitOf(history.Exporter))
 
 	return m.hasLease() && m.settings().Has(history.Exporter) && (files == nil || !files.mayLackFiles(m)) &&
 		u != nil && !u.isActive() && !u.isStoppedByHand
@@ -254,7 +263,8 @@ func (s shell) deleteFileSet(ctx context.Context, service string) error {
 		return levels.ErrInvalid
 	}
 	set := agreed.LocalSet(unitOf(service))
-	wasWaived, hadSet := files.isWaived, len(s.process.savedState().InSync[set].Nodes()) > 0
+	wasWaived := files.isWaived
+	hadSet := len(s.process.savedState().InSync[set].Nodes()) > 0
 	change := levels.InSyncChange{Verb: levels.InSyncDelete, Component: set, Term: s.process.run.term, By: requester}
 	files.isWaived = true
 	err := s.call(func() error {

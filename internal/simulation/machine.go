@@ -160,14 +160,16 @@ func (h *hardware) powerOn() {
 		return
 	}
 	m.isStruckDown = false
-	if m.boots++; m.etc.text == "" {
+	m.boots++
+	if m.etc.text == "" {
 		m.writeConfig("")
 	}
 	b := &boot{bootedAt: time.Now(), incarnation: fmt.Sprintf("%s-boot-%d", m.name, m.boots), groupSettings: map[string]history.Settings{}}
 	for _, own := range m.views {
 		own.system = &system{machine: own, boot: b}
 		own.system.systemd.init(own.system)
-		own.system.guard.system, b.systems = own.system, append(b.systems, own.system)
+		own.system.guard.system = own.system
+		b.systems = append(b.systems, own.system)
 	}
 	s := m.system
 	m.world.log("%s: power on", m.name)
@@ -242,7 +244,8 @@ func (s *system) freeze() {
 	if s.isFrozen {
 		return
 	}
-	s.isFrozen, s.isStruckDown = true, true
+	s.isFrozen = true
+	s.isStruckDown = true
 	s.process.suspend()
 	s.guard.starve(0)
 }
@@ -252,7 +255,8 @@ func (s *system) thaw() {
 	if !s.isFrozen || s.isOver() {
 		return
 	}
-	s.isFrozen, s.isStruckDown = false, false
+	s.isFrozen = false
+	s.isStruckDown = false
 	for _, own := range s.systems {
 		own.guard.inspect()
 	}
@@ -291,7 +295,8 @@ func (s *system) shutDown(mode levels.Mode) {
 	if s.isStopping {
 		return
 	}
-	s.isStopping, s.stopsUnattended = true, s.process == nil
+	s.isStopping = true
+	s.stopsUnattended = s.process == nil
 	s.world.log("%s: %v", s.name, mode)
 	limit := s.uptime() + stopTimeout
 	for _, own := range s.systems {
@@ -310,7 +315,8 @@ func (s *system) shutDown(mode levels.Mode) {
 
 			return
 		}
-		if s.powerOff(); mode.Returns() {
+		s.powerOff()
+		if mode.Returns() {
 			s.powerOn()
 		}
 	}

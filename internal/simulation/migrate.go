@@ -76,7 +76,8 @@ func (s shell) migrate(ctx context.Context) error {
 		}
 		s.world.judge.noteStep()
 		err := m.perform(step)
-		if s.world.log("%s# migrate: %v: %v", s.process.name, step, err); err != nil {
+		s.world.log("%s# migrate: %v: %v", s.process.name, step, err)
+		if err != nil {
 			m.command.Failed(step, m.inspect(m.command.Plan.Nodes))
 		} else {
 			m.command.Succeeded(step)
@@ -199,7 +200,8 @@ func (m *move) prepare() error {
 		m.world.find((*machine).hasLease) == nil {
 		return levels.ErrRefused
 	}
-	plan.Holder, m.command = holders[0], &migration.Command{Plan: plan, MustDrill: m.step.Has("drill")}
+	m.command = &migration.Command{Plan: plan, MustDrill: m.step.Has("drill")}
+	plan.Holder = holders[0]
 	m.clearOthers(now)
 
 	return m.dryRun()
@@ -245,7 +247,8 @@ func (m *move) clearOthers(now history.Settings) {
 		if now.Lists(other.name) {
 			continue
 		}
-		if other.etc.startsOldTool = false; other.system != nil {
+		other.etc.startsOldTool = false
+		if other.system != nil {
 			other.system.oldTool = nil
 		}
 	}
@@ -309,7 +312,8 @@ func (m *move) applyAndWait(next history.Settings) error {
 	err := m.await(commandTime, func() error {
 		return m.ask(func(ctx context.Context, s shell) error {
 			return s.call(func() (err error) {
-				if nodes, err = s.process.agent.Rollout(ctx, cmp.Or(result.Generation, result.Base)); has(levels.RolloutPending) {
+				nodes, err = s.process.agent.Rollout(ctx, cmp.Or(result.Generation, result.Base))
+				if has(levels.RolloutPending) {
 					return errNotMoved
 				}
 
@@ -326,7 +330,8 @@ func (m *move) applyAndWait(next history.Settings) error {
 
 // verify asks the machines in place of the ports.
 func (m *move) verify() error {
-	w, failedAt := m.world, m.world.now()
+	w := m.world
+	failedAt := m.world.now()
 
 	return m.await(moveAnswer, func() error {
 		if w.find((*machine).runsServices) == nil || w.find((*machine).holdsByOldTool) != nil {

@@ -90,7 +90,8 @@ func (w *world) gossip() {
 }
 
 func (m *machine) gossipsWith(other *machine) bool {
-	a, b := m.listener(), other.listener()
+	a := m.listener()
+	b := other.listener()
 
 	return a != nil && b != nil && m.agent() != nil && other.agent() != nil && m.isLinked(other) && a.accepts(b) && b.accepts(a)
 }
@@ -107,19 +108,22 @@ type member struct {
 }
 
 func (n *peers) observe(other *machine) {
-	w, known := n.p.world, &n.members[other.index]
+	w := n.p.world
+	known := &n.members[other.index]
 	next := known.state
 	switch {
 	case other == n.p.machine || !n.lists(other.id()):
 	case n.p.hearsOf(other):
-		next, known.failsAt = other.listener().published, 0
+		next = other.listener().published
+		known.failsAt = 0
 		next.Alive = true
 	case !next.Alive:
 	case known.failsAt == 0:
 		known.failsAt = w.now() + suspicionTime
 		w.after(suspicionTime, w.scheduleGossip)
 	case w.now() >= known.failsAt:
-		next.Alive, next.Left = false, next.State == levels.StateLeaving
+		next.Alive = false
+		next.Left = next.State == levels.StateLeaving
 	}
 	if next != known.state {
 		known.state = next

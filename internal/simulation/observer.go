@@ -58,12 +58,14 @@ func (o *observer) Close() error {
 func (o *observer) end() {
 	for _, order := range o.orders {
 		u := o.unit(order)
-		if u.watch.orders--; u.watch.orders == 0 {
+		u.watch.orders--
+		if u.watch.orders == 0 {
 			u.watch = nil
 			u.system.world.judge.followOwed(u.system.world.judge.filesOf(u.short))
 		}
 	}
-	o.isClosed, o.orders = true, nil
+	o.isClosed = true
+	o.orders = nil
 	o.p.observers = slices.DeleteFunc(o.p.observers, func(other *observer) bool { return other == o })
 	notify(o.readable)
 }
@@ -131,7 +133,8 @@ func (o *observer) schedule(delay time.Duration) {
 	}
 	o.isDue = true
 	o.p.after(delay, func() {
-		if o.isDue = false; len(o.orders) > 0 {
+		o.isDue = false
+		if len(o.orders) > 0 {
 			o.look()
 		}
 	})
@@ -155,12 +158,14 @@ func (o *observer) look() {
 
 // look still finds the files of the last run when it first sees a new one.
 func (u *unit) look(isFull bool) (result checkwire.DataResult) {
-	w, watch := u.system.world, u.watch
+	w := u.system.world
+	watch := u.watch
 	isSaved := u.savedAt > watch.since || u.short == database && u.isAcknowledging && w.judge.initial.Has("files")
 	isKept := watch.hasFound && !isFull && watch.run == u.startedAt
 	watch.hasFound = isSaved || isKept
 	if watch.run != u.startedAt {
-		watch.run, watch.since = u.startedAt, u.startedAt
+		watch.run = u.startedAt
+		watch.since = u.startedAt
 	}
 	isOverlooked := w.plant == plantNoFiles || w.plant == plantNoLastLook && isFull
 	if watch.hasFound && !isOverlooked || w.plant == plantFalseFiles {
@@ -178,7 +183,8 @@ func (b *boot) killChecker() {
 		}
 		s.process.endObservers()
 		for _, c := range s.process.checkers {
-			c.isClosed, c.checks = true, nil
+			c.isClosed = true
+			c.checks = nil
 			notify(c.readable)
 		}
 	}

@@ -70,7 +70,10 @@ type nodeOrders struct {
 
 func (n *nodeOrders) mayHaveLeft() bool { return len(n.shutdowns) > 0 }
 
-func (o *operator) init(w *world) { o.world, o.memory = w, &w.memory }
+func (o *operator) init(w *world) {
+	o.world = w
+	o.memory = &w.memory
+}
 
 func (o *operator) facts() []string {
 	list := slices.Concat(o.notes, o.adviceNotes)
@@ -129,7 +132,8 @@ func (o *operator) run(m *machine, step history.Step) error {
 	if !isOfOneGroup(step) {
 		m = m.cluster()
 	}
-	w, p := m.world, m.agent()
+	w := m.world
+	p := m.agent()
 	if p == nil {
 		return errNoAgent
 	}
@@ -140,7 +144,8 @@ func (o *operator) run(m *machine, step history.Step) error {
 	s.order = s.open()
 	err := commands()[step.Kind](s, ctx)
 	s.close(err)
-	if w.log("%s# %v: %v", m.name, step, err); err == nil {
+	w.log("%s# %v: %v", m.name, step, err)
+	if err == nil {
 		o.notes = append(o.notes, "did:"+step.Kind)
 		o.typed = append(o.typed, step)
 	}

@@ -40,7 +40,8 @@ type pause struct {
 // open records the begin of a command.
 func (s shell) open() *order {
 	next := &order{step: s.step, begin: s.world.now()}
-	if s.orders = append(s.orders, next); s.step.Kind == "switchover" || s.step.Kind == "service-restart" {
+	s.orders = append(s.orders, next)
+	if s.step.Kind == "switchover" || s.step.Kind == "service-restart" {
 		next.only = s.world
 	}
 	if slices.Contains([]string{"pause", "resume", "failover", "voter-reset", "voter-forget", "merge", "join"}, s.step.Kind) {
@@ -54,7 +55,9 @@ func (s shell) open() *order {
 
 // close records the end of a command.
 func (s shell) close(err error) {
-	if s.order.end, s.order.isUnfinished = s.world.now(), err != nil; hadNoEffect(err) {
+	s.order.end = s.world.now()
+	s.order.isUnfinished = err != nil
+	if hadNoEffect(err) {
 		s.orders = slices.DeleteFunc(s.orders, func(other *order) bool { return other == s.order })
 	}
 }

@@ -52,7 +52,8 @@ func (p *process) newPeers(c config.Config) (agentport.Peers, error) {
 		changed: make(chan struct{}, 1),
 	}
 	err := p.do(func() error {
-		p.peers, n.keys = n, p.etc.keys
+		p.peers = n
+		n.keys = p.etc.keys
 		n.setTable(&c)
 
 		return nil
@@ -160,7 +161,8 @@ func (n *peers) Leave(ctx context.Context) error {
 	return n.p.do(func() error {
 		n.isLeaving = true
 		err := n.p.sleep(ctx, leaveTime)
-		if n.isLeaving = false; err != nil {
+		n.isLeaving = false
+		if err != nil {
 			return err
 		}
 		for _, other := range n.p.world.machines {
@@ -170,7 +172,8 @@ func (n *peers) Leave(ctx context.Context) error {
 				notify(observer.changed)
 			}
 		}
-		n.hasLeft, n.members = true, [history.MaxNodes]member{}
+		n.hasLeft = true
+		n.members = [history.MaxNodes]member{}
 		n.p.world.noteContacts()
 
 		return nil
@@ -235,7 +238,8 @@ func (n *peers) ProbePort(ctx context.Context, node levels.NodeID) (isOpen, isKn
 	_ = n.p.do(func() error { // a killed agent finds nothing
 		to := n.p.world.machine(string(node))
 		_, err := n.p.dial(ctx, to)
-		isOpen, isKnown = err == nil, err == nil || n.p.gossipsWith(to)
+		isOpen = err == nil
+		isKnown = err == nil || n.p.gossipsWith(to)
 
 		return nil
 	})

@@ -37,7 +37,8 @@ func (j *judge) notePrediction(m *machine, step history.Step) {
 
 // checkPrediction compares the prediction with the outcome, unless another step has come first.
 func (j *judge) checkPrediction() {
-	w, p := j.world, j.prediction
+	w := j.world
+	p := j.prediction
 	if p == nil {
 		return
 	}
@@ -69,7 +70,8 @@ func withoutFaults(status *levels.Status) *levels.Status {
 	fit := *status
 	fit.Nodes = slices.Clone(status.Nodes)
 	for i := range fit.Nodes {
-		fit.Nodes[i].Faults, fit.Nodes[i].Unproven = nil, false
+		fit.Nodes[i].Faults = nil
+		fit.Nodes[i].Unproven = false
 	}
 
 	return &fit

@@ -32,18 +32,23 @@ func (r proberPort) Probe(ctx context.Context, request addressunit.ProbeRequest)
 
 // probe adds what it finds out about one address.
 func (p *process) probe(address string, result *addressunit.ProbeResult) {
-	w, via := p.world, portOf(address)
-	result.HasLink, result.IsHeld = result.HasLink || p.hasCarrier(via), result.IsHeld || p.holds(address)
-	if result.IsCounted = true; p.isOnNetwork(via) { // its clients never rest
+	w := p.world
+	via := portOf(address)
+	result.HasLink = result.HasLink || p.hasCarrier(via)
+	result.IsHeld = result.IsHeld || p.holds(address)
+	result.IsCounted = true
+	if p.isOnNetwork(via) { // its clients never rest
 		result.Received += uint64(w.now())
 	}
 	switch user := p.otherHolder(address); {
 	case w.plant == plantFalseAnswer && !p.hasLease(), p.findsStranger(address):
-		result.User, result.IsConflict = "a stranger", true
+		result.User = "a stranger"
+		result.IsConflict = true
 	case w.has(faultProxyARP) && p.isOnNetwork(via):
 		result.Doubt = address + ": the network answers in place of any machine"
 	case user != nil && !p.settings().Has("blind") && !w.has(faultBlind) && (w.plant != plantDeafProbe || p.isLinked(user)):
-		result.User, result.IsConflict = user.name, true
+		result.User = user.name
+		result.IsConflict = true
 	}
 }
 

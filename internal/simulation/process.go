@@ -155,7 +155,8 @@ func (b *boot) startAgent() {
 	}
 	p := s.newProcess(context.Background(), &atomic.Pointer[chan struct{}]{})
 	ctx, terminate := context.WithCancel(p.life)
-	p.terminate, p.agent = terminate, agent.New(p.options())
+	p.terminate = terminate
+	p.agent = agent.New(p.options())
 	p.greetClients()
 	s.world.running.Go(func() {
 		err := p.agent.Run(ctx)
@@ -202,7 +203,8 @@ func (b *boot) killAgent() {
 		return
 	}
 	p.resume()
-	if p.world.noteContacts(); !p.isOver() {
+	p.world.noteContacts()
+	if !p.isOver() {
 		b.followInhibitors()
 		p.after(restartDelay, b.startAgent)
 	}
@@ -243,8 +245,13 @@ func (p *process) groupOptions() agent.Options {
 func (p *process) options() agent.Options {
 	options := p.groupOptions()
 	ports := &options.Ports
-	ports.Files, ports.Fence, ports.Watchdog, ports.AskAt = filesPort{p}, fencePort{p}, watchdogPort{p}, p.askAt
-	ports.OldTools, ports.Migration, ports.Groups = oldToolsPort{p}, oldToolsPort{p}, groupsPort{p}
+	ports.Files = filesPort{p}
+	ports.Fence = fencePort{p}
+	ports.Watchdog = watchdogPort{p}
+	ports.AskAt = p.askAt
+	ports.OldTools = oldToolsPort{p}
+	ports.Migration = oldToolsPort{p}
+	ports.Groups = groupsPort{p}
 	options.Load = func() (c config.Config, err error) {
 		err = p.do(func() error {
 			c, err = p.parse(p.etc.text)
@@ -332,7 +339,8 @@ func (systemPort) OneshotObstacle(context.Context, string) (string, error) { ret
 func (s systemPort) RunOneshot(_ context.Context, _, key string) error {
 	return s.p.do(func() error {
 		if b := s.p.boot; b.patchKey != key {
-			b.patchKey, b.patchEnd = key, s.p.world.now()+10*time.Second
+			b.patchKey = key
+			b.patchEnd = s.p.world.now() + 10*time.Second
 			s.p.checkWithdrawn("lock for a unit")
 			s.p.after(3*time.Second, func() { s.p.injectRunning(history.Step{Kind: "restart-agent"}) })
 		}

@@ -134,7 +134,8 @@ func (g *program) registrations() (list []levels.Registration) {
 				r.OnFailure = levels.PolicyRetry
 			}
 			if u.system.world.plant == plantLostOptions {
-				r.CatchUp, r.OnFailure = false, levels.PolicyInherit
+				r.CatchUp = false
+				r.OnFailure = levels.PolicyInherit
 			}
 			list = append(list, r)
 		}
@@ -145,7 +146,9 @@ func (g *program) registrations() (list []levels.Registration) {
 
 // register gives the agent the registrations and the answers that it lacks.
 func (g *program) register() {
-	u, client, list := g.unit, g.client, g.registrations()
+	u := g.unit
+	client := g.client
+	list := g.registrations()
 	if client == "" {
 		return
 	}
@@ -170,7 +173,8 @@ func (g *program) register() {
 func (g *program) finishRegistration() {
 	u := g.unit
 	u.system.world.log("%s: %s has registered as %s", u.system.name, u.short, g.client)
-	g.isRegistered, u.knownAt = true, cmp.Or(u.knownAt, u.system.world.now())
+	g.isRegistered = true
+	u.knownAt = cmp.Or(u.knownAt, u.system.world.now())
 	if u.state == unitActivating {
 		u.activate()
 	}
@@ -183,11 +187,14 @@ func (g *program) receive(invoke levelsmachine.Invoke) {
 	if slices.ContainsFunc(g.calls, func(c *call) bool { return c.Tag == invoke.Tag }) {
 		return
 	}
-	u, w := g.unit, g.unit.system.world
+	u := g.unit
+	w := g.unit.system.world
 	c := &call{Invoke: invoke, receivedAt: w.now()}
 	w.log("%s: %s gets %v as %v in term %d, catch-up: %t", u.system.name, u.short, c.Position, c.Info.Role, c.Info.Term, c.CatchUp)
 	w.judge.noteCall(g, c)
-	g.calls, g.queue, u.calls = append(g.calls, c), append(g.queue, c), append(u.calls, c)
+	g.calls = append(g.calls, c)
+	g.queue = append(g.queue, c)
+	u.calls = append(u.calls, c)
 	if len(g.queue) == 1 {
 		g.work()
 	}
@@ -195,9 +202,11 @@ func (g *program) receive(invoke levelsmachine.Invoke) {
 
 // work performs the first call of the queue, and then the others.
 func (g *program) work() {
-	u, c := g.unit, g.queue[0]
+	u := g.unit
+	c := g.queue[0]
 	isSecond := slices.Index(u.callbackLevels(c.Position.Sequence), c.Position.Level) == 1
-	promotes, demotes := isSecond && c.leadsToMaster(), isSecond && c.Position.Sequence == levels.Demote && g.isPrimary
+	promotes := isSecond && c.leadsToMaster()
+	demotes := isSecond && c.Position.Sequence == levels.Demote && g.isPrimary
 	var takes time.Duration
 	if promotes && !g.isPrimary {
 		takes = u.delay(faultSlowPromote)
@@ -210,7 +219,8 @@ func (g *program) work() {
 	}
 	g.after(cmp.Or(takes, jobTime), func() {
 		s := u.system
-		c.finishedAt, c.isOK = s.world.now(), true
+		c.finishedAt = s.world.now()
+		c.isOK = true
 		if promotes {
 			c.isOK = !u.has(faultPromoteFails) && (!c.CatchUp || !u.has(faultRefusesCatchUp))
 			g.isPrimary = g.isPrimary || c.isOK

@@ -19,7 +19,8 @@ func (j *judge) isUndisturbed(m *machine) bool {
 
 // noteStart follows the start of each unit.
 func (j *judge) noteStart(u *unit) {
-	m, d := u.system.machine, &u.system.systemd
+	m := u.system.machine
+	d := &u.system.systemd
 	if !u.isStoppedByHand || !u.isRestarting {
 		j.checkPause(u, "starts")
 	}
@@ -51,7 +52,8 @@ func (j *judge) noteStart(u *unit) {
 
 // noteStop precedes the stop of a unit. It is no harm if the lease has required it, or if the machine could not start the service again.
 func (j *judge) noteStop(u *unit, by stopper) {
-	m, now := u.system.machine, j.world.now()
+	m := u.system.machine
+	now := j.world.now()
 	for _, c := range j.clients {
 		if m.serves(c.service) { // it may have returned since the last request
 			c.harm = nil
@@ -62,7 +64,8 @@ func (j *judge) noteStop(u *unit, by stopper) {
 	}
 	j.noteProgramStop(u)
 	isOfMaster := u.isOfMaster && u.system.systemd.isOf("master", u.name) // else a change has asked for the stop
-	if j.checkPause(u, "stops"); (isOfMaster || u.system.systemd.isOf("init", u.name)) && j.isUndisturbed(m) && !j.followsSlowStop(u) {
+	j.checkPause(u, "stops")
+	if (isOfMaster || u.system.systemd.isOf("init", u.name)) && j.isUndisturbed(m) && !j.followsSlowStop(u) {
 		j.fail(InvariantLeftAlone, "needless-stop", m, "stops %s without a fault or a command", u.name)
 	}
 	if now-j.node(m).lostMajorityAt < j.calmTime() || !j.hasMajority(m) {
@@ -131,7 +134,8 @@ func (j *judge) noteLateFence() {
 
 func (j *judge) checkMasters() {
 	for _, m := range j.world.machines {
-		if j.world.operator.checkStatement(m); m.hasLease() {
+		j.world.operator.checkStatement(m)
+		if m.hasLease() {
 			j.noteMaster(m)
 			j.checkConfiguration(m)
 		}
@@ -143,8 +147,11 @@ const flapTime = 10 * time.Second
 
 // noteMaster follows each sight of a lease. A machine without a configuration has one too, as a cluster of one.
 func (j *judge) noteMaster(m *machine) {
-	l, term := &j.ledger, levels.Term(m.system.run.lease.Term)
-	if j.lastMaster, j.node(m).mayBeHolder = m, true; m.system.run.settings == nil || l.master != nil && l.master != m && l.master.isMaster() {
+	l := &j.ledger
+	term := levels.Term(m.system.run.lease.Term)
+	j.lastMaster = m
+	j.node(m).mayBeHolder = true
+	if m.system.run.settings == nil || l.master != nil && l.master != m && l.master.isMaster() {
 		return
 	}
 	if p := j.world.operator.certainPause(); p != nil && p.master != m {
@@ -156,7 +163,9 @@ func (j *judge) noteMaster(m *machine) {
 			j.fail(InvariantNothingLost, "lost:term", m, "is master in term %d, after %s in term %d", term, l.master.name, l.term)
 		}
 	}
-	if l.master, l.term = m, term; m.settings()["nodes"] == m.name { // a cluster of one counts by itself
+	l.master = m
+	l.term = term
+	if m.settings()["nodes"] == m.name { // a cluster of one counts by itself
 		l.term = 0
 	}
 }

@@ -18,7 +18,8 @@ func (s *system) startStandby() {
 		return
 	}
 	w.spawn(func() {
-		for w.pass(writeInterval + s.skew); !s.isOver(); w.pass(writeInterval) {
+		w.pass(writeInterval + s.skew)
+		for ; !s.isOver(); w.pass(writeInterval) {
 			if process := s.agent(); process != nil && s.isRunning() {
 				report := levels.StandbyReport{CurrentFor: max(0, maxReadLag-s.dataAge())}
 				if w.plant == plantAlwaysCurrent {

@@ -17,7 +17,8 @@ const lastRounds = 4
 // finish is the last phase of every history, to which no exception applies. All is repaired, every node boots, the operator takes back
 // each pause, lock, stop and shutdown and follows the status, and then the cluster must be whole.
 func (w *world) finish() {
-	j, o := &w.judge, &w.operator
+	j := &w.judge
+	o := &w.operator
 	w.await(2*commandTime, func() bool {
 		w.restoreAll()
 
@@ -41,7 +42,8 @@ func (w *world) finish() {
 	if !w.awaitWhole(j.statedTime()) {
 		m, lack := w.lack()
 		if m == nil {
-			m, lack = j.lastMaster, "serves only at times"
+			m = j.lastMaster
+			lack = "serves only at times"
 		}
 		text := fmt.Sprintf("all is repaired, but %s %s, after all commands that the status names: %v", m.name, lack, s.tried)
 		m.world.judge.report(InvariantRecovers, m, text)
@@ -51,7 +53,9 @@ func (w *world) finish() {
 // makeWhole follows the status of one group.
 func (s *session) makeWhole(w *world) {
 	j := &w.judge
-	s.operator, s.candidates, s.done = &w.operator, j.candidates(cmp.Or(j.helpless(), w.side)), map[string]election.Term{}
+	s.operator = &w.operator
+	s.candidates = j.candidates(cmp.Or(j.helpless(), w.side))
+	s.done = map[string]election.Term{}
 	if len(s.candidates) == 0 || j.reference().Has("stopped") { // the service is stopped, and only a master can start it
 		s.candidates = j.withBestData(func(m *machine) bool { return m.agent() != nil && j.reference().IsEligible(m.name) })
 	}
@@ -74,7 +78,8 @@ func (w *world) restoreAll() {
 func (w *world) awaitWhole(limit time.Duration) bool {
 	j := &w.judge
 	for end := w.now() + limit; w.now() < end || j.isWhole() && w.now() < end+2*j.calmTime(); w.pass(time.Second) {
-		if w.restoreAll(); j.isWhole() && w.now()-max(j.lastOutage, j.lastStep) >= j.calmTime() {
+		w.restoreAll()
+		if j.isWhole() && w.now()-max(j.lastOutage, j.lastStep) >= j.calmTime() {
 			return true
 		}
 	}
@@ -101,7 +106,8 @@ func (s *site) lack() (m *machine, text string) {
 
 // lack returns a node that lacks something which the configuration gives it, and a description.
 func (j *judge) lack() (m *machine, text string) {
-	w, reference := j.world, j.reference()
+	w := j.world
+	reference := j.reference()
 	if reference == nil {
 		return nil, ""
 	}
@@ -163,7 +169,9 @@ func (j *judge) lackOf(m *machine, settings history.Settings) string {
 // not back within the stated time, it reads the status once more. While a machine with power has a fault, the status may leave it at
 // naming that, and then the last resort must help.
 func (o *operator) followAdvice() {
-	w, j, service := o.world, &o.world.judge, o.world.judge.helpless()
+	w := o.world
+	j := &o.world.judge
+	service := o.world.judge.helpless()
 	s := &session{operator: o, isDone: func() bool { return j.isServed(service) }, done: map[string]election.Term{}}
 	defer func() { o.adviceNotes = nil }()
 	for _, m := range w.machines {
@@ -207,7 +215,9 @@ func (s *session) soundNode(service string) *machine {
 // useLastResort follows docs/troubleshooting.md: it switches off the silent nodes and each master that does not serve. It reports
 // whether it has given the command.
 func (s *session) useLastResort(service string) bool {
-	w, j, m := s.world, &s.world.judge, s.soundNode(service)
+	w := s.world
+	j := &s.world.judge
+	m := s.soundNode(service)
 	if m == nil || j.helpless() == "" || j.excusesOutage(m, service) || !j.judgesService() {
 		return false
 	}

@@ -115,7 +115,8 @@ func (s shell) deleteSet(ctx context.Context) error {
 		return err
 	})
 	if l := &s.world.judge.ledger; err == nil {
-		l.mayHaveSet, l.members = false, nil
+		l.mayHaveSet = false
+		l.members = nil
 	}
 
 	return err

@@ -17,7 +17,9 @@ type diskImage struct {
 }
 
 func (d diskImage) clone() *diskImage {
-	d.etc.keys, d.etc.keptEdits, d.etc.attached = slices.Clone(d.etc.keys), slices.Clone(d.etc.keptEdits), maps.Clone(d.etc.attached)
+	d.etc.keys = slices.Clone(d.etc.keys)
+	d.etc.keptEdits = slices.Clone(d.etc.keptEdits)
+	d.etc.attached = maps.Clone(d.etc.attached)
 	d.state.vote = savedVote(d.state.vote)
 	d.state.loseUnsynced()
 
@@ -47,12 +49,17 @@ func (m *machine) restore(step history.Step) {
 }
 
 func (m *machine) restoreImage(image *diskImage, isCopy bool) {
-	w, old, last := m.world, image.state.vote, m.state.vote
+	w := m.world
+	old := image.state.vote
+	last := m.state.vote
 	hasLostVotes := old != nil && (last == nil || last.Record.RecordNumber != old.Record.RecordNumber || last.Term != old.Term)
 	if len(m.etc.keys) > 0 { // the manual says to copy the present keyring
 		image.etc.keys = m.etc.keys
 	}
-	m.etc, m.state, m.writes, m.own = image.etc, image.state, image.writes, image.etc.settings.Of(w.group)
+	m.etc = image.etc
+	m.state = image.state
+	m.writes = image.writes
+	m.own = image.etc.settings.Of(w.group)
 	if old == nil {
 		return
 	}
@@ -61,7 +68,8 @@ func (m *machine) restoreImage(image *diskImage, isCopy bool) {
 	excuseUnless := func(isNoticeable bool) {
 		if w.judge.limit("unnoticed-restore", !isNoticeable) {
 			w.judge.forgetClusterState()
-			w.judge.ledger.isSetLost, w.operator.hasLied = true, w.operator.hasLied || hasLostVotes
+			w.judge.ledger.isSetLost = true
+			w.operator.hasLied = w.operator.hasLied || hasLostVotes
 		}
 	}
 	knowsBetter := func(other *machine) bool {

@@ -164,7 +164,8 @@ func (w *world) heal() {
 
 			continue
 		}
-		if m.powerOn(); m.settings() == nil && !m.isWitness() && !m.system.isInvited {
+		m.powerOn()
+		if m.settings() == nil && !m.isWitness() && !m.system.isInvited {
 			m.system.isInvited = true
 			w.judge.noteStep()
 			w.operator.joinAfterBoot(m)

@@ -40,14 +40,18 @@ type ledger struct {
 // forgetClusterState follows a step after which the cluster may continue with an older state.
 func (j *judge) forgetClusterState() {
 	j.limit("older-state", true)
-	j.ledger.edits, j.ledger.savedCheckpoint, j.ledger.epoch = map[string]time.Duration{}, 0, j.ledger.epoch+1
-	j.ledger.term, j.world.operator.lastPause = 0, nil
+	j.ledger.edits = map[string]time.Duration{}
+	j.ledger.savedCheckpoint = 0
+	j.ledger.epoch = j.ledger.epoch + 1
+	j.ledger.term = 0
+	j.world.operator.lastPause = nil
 	j.world.operator.doubtLocks()
 }
 
 // checkExclusion looks for work of the master, or an address, on two running machines.
 func (j *judge) checkExclusion() {
-	if j.checkMasters(); j.initial.Has("old_tool") {
+	j.checkMasters()
+	if j.initial.Has("old_tool") {
 		j.checkOldTool()
 	}
 	j.checkOwners()
@@ -70,7 +74,8 @@ func (j *judge) checkPair(a, b *system) {
 	if a.holds(history.ViceAddress) && b.holds(history.ViceAddress) && (!j.ever["available"] || !isExcused()) {
 		j.fail(InvariantOnePlace, "vice-address", a.machine, "and %s both have the address of the vice", b.name)
 	}
-	first, second := a.masterWork(), b.masterWork()
+	first := a.masterWork()
+	second := b.masterWork()
 	if first == nil || second == nil || isExcused() {
 		return
 	}
@@ -118,15 +123,18 @@ func (j *judge) acknowledgeWrite(m *machine) {
 	if l.acceptedOn == m {
 		l.acceptedOn = nil
 	}
-	l.writes, l.writtenAt = l.writes+1, append(l.writtenAt, j.world.now())
-	m.writes, l.isSetLost = l.writes, false
+	l.writes = l.writes + 1
+	l.writtenAt = append(l.writtenAt, j.world.now())
+	m.writes = l.writes
+	l.isSetLost = false
 }
 
 // noteSetChange precedes a change of the in-sync set, which may take effect although it fails.
 func (j *judge) noteSetChange(m *machine, removed []levels.NodeID) {
 	l := &j.ledger
 	if !l.mayHaveSet && m != nil {
-		l.mayHaveSet, l.members = true, []levels.NodeID{m.id()}
+		l.mayHaveSet = true
+		l.members = []levels.NodeID{m.id()}
 	}
 	l.members = slices.DeleteFunc(l.members, func(member levels.NodeID) bool { return slices.Contains(removed, member) })
 }

@@ -25,7 +25,8 @@ type Counts struct {
 }
 
 func (w *world) countRule(rule levels.Rule) {
-	if w.counts.Rules[string(rule)]++; !w.judge.isBeyond && !w.operator.hasLied {
+	w.counts.Rules[string(rule)]++
+	if !w.judge.isBeyond && !w.operator.hasLied {
 		w.counts.RulesOfOneFault[string(rule)]++
 	}
 }
@@ -43,7 +44,8 @@ func (w *world) keepScore(ctx context.Context) {
 			if j.isServed(c.service) {
 				continue
 			}
-			if w.counts.Down += scoreInterval; w.find(func(m *machine) bool { return j.couldServe(m, c.service) }) != nil {
+			w.counts.Down += scoreInterval
+			if w.find(func(m *machine) bool { return j.couldServe(m, c.service) }) != nil {
 				w.counts.Avoidable += scoreInterval
 			}
 		}

@@ -79,7 +79,8 @@ func (w *world) hasUnit(meets func(*unit) bool) bool {
 
 // isLeftOver reports whether a service or an address is active although no role of its node has it.
 func (u *unit) isLeftOver() bool {
-	d, roles := &u.system.systemd, u.system.run.roles
+	d := &u.system.systemd
+	roles := u.system.run.roles
 
 	return u.isActive() && (u.isService() || len(u.addresses) > 0) && !d.isOf("init", u.name) &&
 		(!d.isOf("master", u.name) || !roles[levels.RoleMaster]) && (!d.isOf("vice", u.name) || !roles[levels.RoleVice])

@@ -37,7 +37,9 @@ func (m *machine) savedRecord() election.RecordNumber {
 // mustAcceptStatement reports whether the named node is the other one of a pair without data and has been off for a lease and a probe,
 // while this one could be master and is not. Without a cluster state it cannot know that there are no data.
 func (o *operator) mustAcceptStatement(m *machine, named levels.NodeID) bool {
-	j, s, other := &o.world.judge, m.settings(), o.world.machine(string(named))
+	j := &o.world.judge
+	s := m.settings()
+	other := o.world.machine(string(named))
 	if other == nil || other.system != nil || len(s.Nodes()) != 2 || !s.Lists(other.name) || s.Has("cssc_witness") || m.agent() == nil {
 		return false
 	}
@@ -82,7 +84,8 @@ func (m *machine) hasAbsentMajority() bool {
 	if m.state.vote == nil {
 		return false
 	}
-	reached, all := 0, 0
+	reached := 0
+	all := 0
 	for _, voter := range m.state.vote.Record.Voters {
 		if other := m.world.machine(string(voter.Node)); other != nil && other.absence != nil && m.talksTo(other) {
 			reached++
@@ -95,7 +98,8 @@ func (m *machine) hasAbsentMajority() bool {
 
 // checkStatement notes whether a node that was declared off is elected while it can reach no member, or has got their record.
 func (o *operator) checkStatement(m *machine) {
-	w, a := o.world, m.absence
+	w := o.world
+	a := m.absence
 	if a == nil || m.agent() == nil || o.hasLied {
 		return
 	}

@@ -27,12 +27,14 @@ func (j *judge) doubtsStatus() bool {
 
 func (j *judge) checkStatuses(ctx context.Context) {
 	for _, m := range j.world.machines {
-		record, claim := j.node(m), ""
+		record := j.node(m)
+		claim := ""
 		if p := m.agent(); p != nil {
 			claim = j.falseClaim(m, p.agent.Status())
 		}
 		if claim != record.falseClaim {
-			record.falseClaim, record.falseSince = claim, j.world.now()
+			record.falseClaim = claim
+			record.falseSince = j.world.now()
 		}
 		limit := j.statusTime()
 		if claim == claimNoReason { // the wait after a boot is shorter than the other limit
@@ -41,7 +43,8 @@ func (j *judge) checkStatuses(ctx context.Context) {
 		if claim == "" || j.world.now()-max(record.falseSince, j.lastStep) <= limit {
 			continue
 		}
-		if record.falseSince = j.world.now(); j.falseClaim(m, m.freshStatus(ctx)) == claim {
+		record.falseSince = j.world.now()
+		if j.falseClaim(m, m.freshStatus(ctx)) == claim {
 			j.fail(InvariantTrueStatus, "claim:"+claim, m, "has claimed %q in its status for %v", claim, limit)
 		}
 	}
@@ -64,7 +67,8 @@ func (j *judge) falseClaim(m *machine, status *levels.Status) string {
 	if stopped := m.system.run.settings["stopped"]; m.system.systemd.unit(unitOf(stopped)).isActive() && !j.world.operator.mayBePaused() {
 		return "stopped"
 	}
-	named, master := j.world.machine(string(status.Master)), j.lastMaster
+	named := j.world.machine(string(status.Master))
+	master := j.lastMaster
 	switch {
 	case status.Master == "" && !m.system.isPreparing && !namesReason(status):
 		return claimNoReason
@@ -138,7 +142,8 @@ func (m *machine) isMemberWith(other *machine) bool {
 	if m.isWitness() {
 		return other.settings().WitnessID() == m.world.judge.reference().WitnessID()
 	}
-	a, b := m.state.vote, other.state.vote
+	a := m.state.vote
+	b := other.state.vote
 
 	return m.settings().Lists(other.name) && other.settings().Lists(m.name) &&
 		(a == nil || b == nil || a.Cluster == 0 || b.Cluster == 0 || a.Cluster == b.Cluster)

@@ -82,7 +82,9 @@ func (d *systemd) generate() {
 		c = &loaded
 	}
 	c, _ = c.OfGroup(d.system.world.group)
-	d.marker, d.members, d.stopped = activeconfig.Marker(c), map[levels.Target][]string{}, nil
+	d.marker = activeconfig.Marker(c)
+	d.members = map[levels.Target][]string{}
+	d.stopped = nil
 	d.addresses = map[string][]string{}
 	if c.Levels.Eligible {
 		d.addMembers(c)
@@ -143,7 +145,9 @@ func (d *systemd) isOf(group, name string) bool {
 
 // mayStart evaluates the condition on the files of the roles.
 func (d *systemd) mayStart(name string) bool {
-	ofMaster, ofVice, roles := d.isOf("master", name), d.isOf("vice", name), d.system.run.roles
+	ofMaster := d.isOf("master", name)
+	ofVice := d.isOf("vice", name)
+	roles := d.system.run.roles
 
 	return !ofMaster && !ofVice && !slices.Contains(d.stopped, name) ||
 		ofMaster && roles[levels.RoleMaster] && (ofVice || !d.system.run.isDemoting) || ofVice && roles[levels.RoleVice]
@@ -191,7 +195,8 @@ func (d *systemd) hurry() (hasFound bool) {
 	for _, u := range d.units {
 		switch now := d.system.world.now(); {
 		case u.isActive() && (u.isHung || u.answersAt > d.system.uptime()):
-			u.isHung, u.answersAt = false, 0
+			u.isHung = false
+			u.answersAt = 0
 			d.followFaults()
 		case u.state == unitDeactivating && now > u.stoppedAt+busyTime:
 			u.finishStop()
@@ -238,7 +243,8 @@ func (r roleFilesPort) SetDemoting(isDemoting bool) error {
 
 func (r roleFilesPort) SetPrimaries(units []string) error {
 	return r.p.do(func() error {
-		if r.p.run.primaries = slices.Clone(units); len(units) > 0 {
+		r.p.run.primaries = slices.Clone(units)
+		if len(units) > 0 {
 			r.p.after(jobTime, r.p.guard.inspect)
 		}
 
@@ -248,7 +254,8 @@ func (r roleFilesPort) SetPrimaries(units []string) error {
 
 func (r roleFilesPort) EndedPrimaries() (term uint64, units []string) {
 	_ = r.p.do(func() error { // fails only in an agent that has ended
-		term, units = r.p.run.guardedTerm, slices.Clone(r.p.run.endedByGuard)
+		term = r.p.run.guardedTerm
+		units = slices.Clone(r.p.run.endedByGuard)
 
 		return nil
 	})

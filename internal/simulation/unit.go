@@ -161,12 +161,14 @@ func (u *unit) works() bool {
 }
 
 func (u *unit) enter(state unitState) {
-	u.state, u.isAutoRestarting = state, false
+	u.state = state
+	u.isAutoRestarting = false
 	u.changes++
 	u.system.world.log("%s: %s is %s", u.system.name, u.name, []string{"inactive", "activating", "active", "deactivating", "failed"}[state])
 	if u.endProgram != nil {
 		u.endProgram()
-		u.endProgram, u.isAcknowledging = nil, false
+		u.endProgram = nil
+		u.isAcknowledging = false
 	}
 	if u.program != nil && state != unitActive && state != unitDeactivating {
 		u.program.exit()
@@ -186,14 +188,21 @@ func (u *unit) later(delay time.Duration, do func()) {
 
 // start begins the start of a unit that does not run.
 func (u *unit) start() {
-	u.isHung, u.isOverdue, u.isKilled, u.hasPassed, u.hasOutlastedStop = false, false, false, false, false
-	u.startedAt, u.addresses = u.system.world.now(), u.system.systemd.addresses[u.name]
+	u.isHung = false
+	u.isOverdue = false
+	u.isKilled = false
+	u.hasPassed = false
+	u.hasOutlastedStop = false
+	u.startedAt = u.system.world.now()
+	u.addresses = u.system.systemd.addresses[u.name]
 	u.isOfMaster = u.system.systemd.isOf("master", u.name) && u.name != viceAddressUnit && u.name != monitorUnit
 	u.isSharedDisk = u.name == resourceUnit && u.system.run.settings.HasSharedDisk()
 	u.enter(unitActivating)
 	u.system.guard.noteStart(u)
 	u.system.world.judge.noteStart(u)
-	u.isStoppedByHand, u.isKept, u.returnOwedSince = false, false, 0
+	u.isStoppedByHand = false
+	u.isKept = false
+	u.returnOwedSince = 0
 	if u.system.world.plant == plantFailedRestarts && u.activeAt != 0 {
 		u.system.faults[fault{faultPlanted, u.short}] = 0
 	}
@@ -218,9 +227,11 @@ func (u *unit) finishStart() {
 }
 
 func (u *unit) activate() {
-	u.activeAt, u.system.world.judge.ever["ran="+u.short] = u.system.uptime(), true
+	u.activeAt = u.system.uptime()
+	u.system.world.judge.ever["ran="+u.short] = true
 	u.answersAt = u.activeAt + u.delay(faultSlowListen)
-	if u.enter(unitActive); u.short == "db" {
+	u.enter(unitActive)
+	if u.short == "db" {
 		startPrimary(u)
 	} else if u.short == "web" && u.isOfMaster && u.system.settings().Has("checkpoints") {
 		startCheckpoints(u)
@@ -243,10 +254,12 @@ func (u *unit) recover() bool {
 // stop is SIGTERM.
 func (u *unit) stop(by stopper) {
 	u.isRestarting = false
-	if u.stops++; !u.isRunning() || u.state == unitDeactivating {
+	u.stops++
+	if !u.isRunning() || u.state == unitDeactivating {
 		return
 	}
-	if u.system.world.judge.noteStop(u, by); u.short == "app" && u.system.world.plant == plantSharedTargets {
+	u.system.world.judge.noteStop(u, by)
+	if u.short == "app" && u.system.world.plant == plantSharedTargets {
 		u.system.systems[0].systemd.load(unitOf("web")).stop(by)
 	}
 	takes := cmp.Or(u.delay(faultSlowStop), u.delay(faultSlowSave), jobTime)
@@ -259,7 +272,8 @@ func (u *unit) stop(by stopper) {
 	case u.has(faultBusy):
 		takes = max(takes, busyTime)
 	}
-	u.stoppedAt, u.stopsSlowly = u.system.world.now(), takes > busyTime
+	u.stoppedAt = u.system.world.now()
+	u.stopsSlowly = takes > busyTime
 	u.enter(unitDeactivating)
 	u.later(takes, u.finishStop)
 }
@@ -267,12 +281,15 @@ func (u *unit) stop(by stopper) {
 // stopByHand is systemctl stop, and perhaps systemctl start when the step ends. A package manager runs until then, and does not start a
 // disabled unit.
 func (u *unit) stopByHand(step history.Step) {
-	s, isUpgrade := u.system, step.Kind == "upgrade-unit"
+	s := u.system
+	isUpgrade := step.Kind == "upgrade-unit"
 	if isUpgrade {
 		s.upgrades = append(s.upgrades, u.name)
 	}
 	u.stop(bySystem)
-	u.isStoppedByHand, u.isKept, u.knownAt = true, true, 0
+	u.isStoppedByHand = true
+	u.isKept = true
+	u.knownAt = 0
 	hasFault := s.world.find(func(m *machine) bool { return len(m.faults) > 0 }) != nil
 	u.wasStoppedAtRest = !hasFault && s.electedAt+s.world.judge.calmTime() < u.stoppedAt
 	s.world.repairLater(step, func() {
@@ -299,21 +316,25 @@ const busyTime = 5 * time.Second
 
 // kill is SIGKILL.
 func (u *unit) kill(by stopper) {
-	if u.stops++; !u.isRunning() || u.isKilled {
+	u.stops++
+	if !u.isRunning() || u.isKilled {
 		return
 	}
 	u.system.world.judge.noteKill(u, by)
-	u.isKilled, u.isSaving = true, false
+	u.isKilled = true
+	u.isSaving = false
 	u.stop(by)
 	u.later(killTime, u.finishStop)
 }
 
 func (u *unit) finishStop() {
-	if u.isSaving = false; !u.has(faultStuck) {
+	u.isSaving = false
+	if !u.has(faultStuck) {
 		u.saveAtStop()
 		u.endedAt = u.system.world.now()
 		u.hasOutlastedStop = u.endedAt >= u.stoppedAt+stopTimeout
-		if u.enter(unitInactive); u.isRestarting && u.hasFile() && u.system.systemd.mayStart(u.name) && !u.system.isStopping {
+		u.enter(unitInactive)
+		if u.isRestarting && u.hasFile() && u.system.systemd.mayStart(u.name) && !u.system.isStopping {
 			u.start()
 		}
 		u.isRestarting = false
@@ -343,7 +364,8 @@ func (u *unit) hang() {
 		return
 	}
 	u.isHung = true
-	if u.system.systemd.followFaults(); u.name != resourceUnit {
+	u.system.systemd.followFaults()
+	if u.name != resourceUnit {
 		return
 	}
 	u.later(monitorTime, func() {

@@ -51,7 +51,8 @@ func (f unitsPort) runJobs(
 		return nil, err
 	}
 	defer f.p.leave()
-	d, names := &f.p.systemd, task.Units
+	d := &f.p.systemd
+	names := task.Units
 	if len(names) == 0 {
 		names = d.members[task.Target]
 	}
@@ -115,7 +116,8 @@ func (f unitsPort) Start(ctx context.Context, action levelsmachine.StartUnits, r
 }
 
 func (u *unit) startJob(action levelsmachine.StartUnits) job {
-	hasBegun, stops := false, u.stops
+	hasBegun := false
+	stops := u.stops
 
 	return func() levels.Member {
 		switch {
@@ -158,7 +160,8 @@ func (f unitsPort) Stop(ctx context.Context, action levelsmachine.StopUnits) ([]
 
 func (u *unit) stopJob(action levelsmachine.StopUnits) job {
 	isWanted := func(target levels.Target) bool { return slices.Contains(u.system.systemd.members[target], u.name) }
-	switch u.checkOwner(); {
+	u.checkOwner()
+	switch {
 	case action.Overdue > 0 && u.survivesKill():
 		return u.survivor
 	case action.Overdue > 0 && u.isRunning():
@@ -181,7 +184,8 @@ func (u *unit) stopJob(action levelsmachine.StopUnits) job {
 		return u.survivor
 	default:
 		wasActive := u.isActive()
-		if u.stop(byAgent); wasActive && u.system.systemd.addresses[u.name] == nil {
+		u.stop(byAgent)
+		if wasActive && u.system.systemd.addresses[u.name] == nil {
 			u.system.world.judge.noteRelease(u, u.addresses)
 		}
 	}
@@ -332,7 +336,8 @@ func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, er
 				ended = append(ended, u.stopped(levels.OutcomeDone, "stopped on request"))
 			default:
 				member := u.stopped(levels.OutcomeWaiting, "systemd is stopping or starting it")
-				member.IsRequested, member.IsStopping = !u.isAutoRestarting, u.isProgram() && u.state == unitDeactivating
+				member.IsRequested = !u.isAutoRestarting
+				member.IsStopping = u.isProgram() && u.state == unitDeactivating
 				member.IsRestarting = u.isRestarting && u.state == unitDeactivating || member.IsRequested && u.state == unitActivating
 				ended = append(ended, member)
 			}
@@ -346,7 +351,8 @@ func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, er
 func (u *unit) stopped(outcome levels.Outcome, reason string) levels.Member {
 	member := u.result(outcome, reason)
 	if len(u.system.upgrades) > 0 {
-		member.Packages, member.Reason = levels.PackagesLocked, reason+texts.PackageManagerRuns
+		member.Packages = levels.PackagesLocked
+		member.Reason = reason + texts.PackageManagerRuns
 	}
 	if slices.Contains(u.system.upgrades, u.name) {
 		member.Packages = levels.PackagesChanging

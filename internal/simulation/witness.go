@@ -74,7 +74,8 @@ func (s *system) startWitness() {
 // killWitness ends the process. The kernel closes its connections, if the machine has power.
 func (s *system) killWitness() {
 	p := s.witness
-	if s.witness = nil; p == nil || s.isOver() {
+	s.witness = nil
+	if p == nil || s.isOver() {
 		return
 	}
 	for _, v := range p.voters {
@@ -125,7 +126,8 @@ func (v *witnessVoter) perform(out *witness.Output) {
 	}
 	if saved := out.Save; saved != nil {
 		v.write(func() {
-			v.files.saves, v.files.isCopy = append(v.files.saves, witnessSave{saved, v.host.world.now()}), false
+			v.files.saves = append(v.files.saves, witnessSave{saved, v.host.world.now()})
+			v.files.isCopy = false
 		}, func(result witness.Disk) { v.perform(v.SaveEnded(v.now(), result)) })
 	}
 	if wake := out.Wake; wake < v.wakeAt {
@@ -157,7 +159,8 @@ func (v *witnessVoter) receive(c *witnessConnection, frame *witness.Frame) {
 		return
 	}
 	out, isAccepted := v.Receive(v.now(), c.session, frame)
-	switch v.perform(out); {
+	v.perform(out)
+	switch {
 	case !isAccepted:
 		v.close(c)
 	case frame.Kind == witness.KindRekey:
@@ -175,7 +178,8 @@ func (h *hardware) setCredential(id string, credential witness.Credential) {
 		if bytes.Equal(files.credential.Nodes, credential.Nodes) {
 			continue
 		}
-		files.credential, m.state.witnessFiles[id] = credential, files
+		m.state.witnessFiles[id] = files
+		files.credential = credential
 		if p := m.runningWitness(); p != nil && p.voters[id] != nil {
 			p.voters[id].closeAll()
 		}
@@ -196,7 +200,8 @@ func (v *witnessVoter) closeAll() {
 
 // giveToken is "cssc witness token" on a node, and the command that it prints. The operator first switches a new witness on.
 func (w *world) giveToken(from *machine, settings history.Settings) {
-	m, id := w.witness(), settings.WitnessID()
+	m := w.witness()
+	id := settings.WitnessID()
 	if id == "" || len(from.etc.keys) == 0 {
 		return
 	}
@@ -238,7 +243,9 @@ func (m *machine) restoreVotes(step history.Step) {
 		}
 		kept = min(max(kept, 1), len(files.saves))
 		isOlder := kept < len(files.saves)
-		if files.saves, files.isCopy = files.saves[:kept], files.isCopy || !step.Has("snapshot"); w.plant == plantTrustedCopy {
+		files.saves = files.saves[:kept]
+		files.isCopy = files.isCopy || !step.Has("snapshot")
+		if w.plant == plantTrustedCopy {
 			files.isCopy = false
 		} else if isOlder && !files.isCopy && w.judge.except("witness-snapshot", m.hidesRollback(id)) {
 			w.judge.forgetClusterState()
@@ -262,7 +269,8 @@ func (m *machine) hidesRollback(id string) bool {
 // couldAuthenticate reports whether the witness has a token for the file of this node. Keeping up with a rotation is cssc's own business,
 // unless the node has lost or replaced its keys, or could not save them.
 func (m *machine) couldAuthenticate() bool {
-	j, id := &m.world.judge, m.settings().WitnessID()
+	j := &m.world.judge
+	id := m.settings().WitnessID()
 	files := m.world.witness().state.witnessFiles[id]
 	if files == nil || len(m.etc.keys) == 0 {
 		return false

@@ -47,8 +47,10 @@ func (l *witnessLink) Events() <-chan witness.Event { return l.events }
 func (l *witnessLink) Configure(target witness.Target) {
 	_ = l.p.do(func() error { // a killed agent connects to nothing
 		before := l.target
-		if l.target = target; target.ID != before.ID {
-			l.ring, l.keys = nil, nil
+		l.target = target
+		if target.ID != before.ID {
+			l.ring = nil
+			l.keys = nil
 			l.redial(0)
 		} else if target != before && l.connection != nil {
 			l.connection.toWitness(l.hello())
@@ -80,7 +82,8 @@ func (l *witnessLink) Send(frame witness.Frame) {
 
 func (l *witnessLink) followKeys() *witness.Keys {
 	if n := l.p.peers; n != nil && l.target.ID != "" && len(n.keys) > 0 && !slices.Equal(n.keys, l.ring) {
-		l.ring, l.keys = n.keys, witness.DeriveKeys(n.keys, l.target.Hello.Witness, l.target.ID)
+		l.ring = n.keys
+		l.keys = witness.DeriveKeys(n.keys, l.target.Hello.Witness, l.target.ID)
 		if l.p.world.plant == plantForgottenKeys {
 			l.memory.Secrets = nil
 		}
@@ -126,7 +129,8 @@ func (l *witnessLink) after(delay time.Duration, do func()) {
 // redial ends the connection, and begins the next attempt.
 func (l *witnessLink) redial(delay time.Duration) {
 	l.attempt++
-	if l.connection = nil; l.target.ID != "" {
+	l.connection = nil
+	if l.target.ID != "" {
 		l.after(delay+5*l.p.latency(l.p.world.witness()), l.dial)
 	}
 }
@@ -170,7 +174,8 @@ func (l *witnessLink) authenticate(v *witnessVoter) {
 	}
 	v.host.lastSession++
 	c := &witnessConnection{link: l, voter: v, session: v.host.lastSession, secret: l.memory.Secrets[at], heardAt: l.p.world.now()}
-	l.connection, v.connections = c, append(v.connections, c)
+	l.connection = c
+	v.connections = append(v.connections, c)
 	v.receive(c, new(l.hello()))
 	c.watch()
 	c.expire()
@@ -179,7 +184,8 @@ func (l *witnessLink) authenticate(v *witnessVoter) {
 // watch pings a silent witness, gives it up, and replaces a key that has left the keyring.
 func (c *witnessConnection) watch() {
 	l := c.link
-	timeout, silence := l.target.Hello.SilenceTimeout(), l.p.world.now()-c.heardAt
+	timeout := l.target.Hello.SilenceTimeout()
+	silence := l.p.world.now() - c.heardAt
 	if silence >= timeout {
 		l.fail(witness.ContactUnreachable)
 
@@ -246,12 +252,14 @@ func (c *witnessConnection) toWitness(frame witness.Frame) {
 }
 
 func (c *witnessConnection) toNode(frame witness.Frame) {
-	l, sent := c.link, transfer(&frame)
+	l := c.link
+	sent := transfer(&frame)
 	c.carry(c.voter.host.machine, l.p.machine, func() {
 		if !c.isOpen() {
 			return
 		}
-		if c.heardAt = l.p.world.now(); sent.Kind == witness.KindStatus {
+		c.heardAt = l.p.world.now()
+		if sent.Kind == witness.KindStatus {
 			l.save(l.memory.Confirm(l.followKeys(), c.secret, sent.Status))
 		}
 		l.report(witness.Event{Frame: *sent, Contact: witness.ContactOpen})

@@ -96,9 +96,12 @@ const (
 // newWorld returns the world of the default group.
 func newWorld(h history.History, trace io.Writer) *world {
 	s := &site{begin: time.Now(), trace: trace, credentials: map[string]witness.Credential{}}
-	s.counts, s.meetings = Counts{Exceptions: map[string]int{}, Situations: map[string]int{}}, meetings()
-	s.counts.Rules, s.counts.RulesOfOneFault = map[string]int{}, map[string]int{}
-	if s.addWorld("", h.Settings); h.HasGroup() {
+	s.counts = Counts{Exceptions: map[string]int{}, Situations: map[string]int{}}
+	s.meetings = meetings()
+	s.counts.Rules = map[string]int{}
+	s.counts.RulesOfOneFault = map[string]int{}
+	s.addWorld("", h.Settings)
+	if h.HasGroup() {
 		s.addWorld(history.Group, h.Settings)
 	}
 

@@ -23,7 +23,8 @@ func Vote(state election.State, body []byte, self election.NodeID) (election.Sta
 		return state, fmt.Errorf("read the list of voters: %w", err)
 	}
 	if saved.MasterTerm > state.Term { // the node has followed a master for which it did not vote
-		state.Term, state.Vote = saved.MasterTerm, state.Master
+		state.Term = saved.MasterTerm
+		state.Vote = state.Master
 	}
 	if len(saved.Voters) == 0 || len(saved.Voters) > election.MaxVoters {
 		return state, nil
@@ -39,7 +40,9 @@ func Vote(state election.State, body []byte, self election.NodeID) (election.Sta
 	for _, identity := range []*election.Identity{&state.Vote, &state.Master, &state.Promised} {
 		identity.Voter = ids[identity.Node] // without an ID, the name is compared
 	}
-	state.Voter, state.Saves, state.Seen = ids[self], 0, nil // the marks belong to the former IDs
+	state.Voter = ids[self]
+	state.Saves = 0
+	state.Seen = nil // the marks belong to the former IDs
 
 	return state, nil
 }

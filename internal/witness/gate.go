@@ -35,8 +35,13 @@ type Gate struct {
 
 // Outgoing returns the frame for a message, without what tells of the services and the configuration.
 func (g *Gate) Outgoing(m election.Message) Frame {
-	m.Summary, m.SummaryCause, m.Hash, m.Progress, m.MasterChanges = "", "", "", election.Progress{}, nil
-	m.Readiness, m.Marks = election.Readiness{Qualified: m.Readiness.Qualified}, election.Marks{}
+	m.Summary = ""
+	m.SummaryCause = ""
+	m.Hash = ""
+	m.Progress = election.Progress{}
+	m.MasterChanges = nil
+	m.Readiness = election.Readiness{Qualified: m.Readiness.Qualified}
+	m.Marks = election.Marks{}
 	proofs := Proofs{Number: g.prove(numberClaim(&m)), Stamp: g.prove(stampClaim(m.Cluster, m.Stamp))}
 	if len(m.Votes) > 0 {
 		proofs.Votes = g.prove(votesClaim(&m))
@@ -69,7 +74,8 @@ func (g *Gate) Incoming(f *Frame, own *election.State) (_ election.Message, isAd
 	case election.KindPromise:
 		m.MasterTerm = m.Record.Term
 	case election.KindProbe, election.KindReport:
-		m.Term, m.MasterTerm = min(said.Term, highestTerm), m.Record.Term
+		m.Term = min(said.Term, highestTerm)
+		m.MasterTerm = m.Record.Term
 
 		return m, m.Refusal != election.RefusalRecord || len(m.Votes) > 0 // else it would count as "no newer record"
 	case election.KindUnknown, election.KindPreVote, election.KindVote, election.KindRenew, election.KindRelease:
@@ -99,7 +105,8 @@ func (g *Gate) MustOffer(now election.Instant, said *election.Message, own *elec
 		stamp == g.offered && now < g.offerAt {
 		return false
 	}
-	g.offered, g.offerAt = stamp, now.Add(g.Config.Lease/4)
+	g.offered = stamp
+	g.offerAt = now.Add(g.Config.Lease / 4)
 
 	return true
 }

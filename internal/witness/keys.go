@@ -67,12 +67,14 @@ type Keys struct {
 
 // DeriveKeys derives the keys for the witness with that name and ID. The ring must not be empty.
 func DeriveKeys[Key ~[]byte | ~string](ring []Key, name election.NodeID, id string) *Keys {
-	keys, salt := &Keys{}, id+" "+string(name)
+	keys := &Keys{}
+	salt := id + " " + string(name)
 	for _, key := range ring {
 		block, _ := aes.NewCipher(derive([]byte(key), salt, "seal")) // fails only for another key size
 		seal, _ := cipher.NewGCMWithRandomNonce(block)               // fails only for another cipher
 		keys.Secrets = append(keys.Secrets, derive([]byte(key), salt, "vote"))
-		keys.proofs, keys.seals = append(keys.proofs, derive([]byte(key), salt, "proof")), append(keys.seals, seal)
+		keys.proofs = append(keys.proofs, derive([]byte(key), salt, "proof"))
+		keys.seals = append(keys.seals, seal)
 	}
 
 	return keys

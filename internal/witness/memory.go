@@ -23,7 +23,8 @@ func (m *Memory) Follow(id string, keys *Keys) (hasChanged bool) {
 	}
 	for _, secret := range keys.Secrets {
 		if !hasSecret(m.Secrets, secret) {
-			m.Secrets, hasChanged = append(slices.Clip(m.Secrets), secret), true
+			m.Secrets = append(slices.Clip(m.Secrets), secret)
+			hasChanged = true
 		}
 	}
 	if extra := len(m.Secrets) - maxSecrets; extra > 0 { // the witness most likely has one of the first
@@ -36,10 +37,12 @@ func (m *Memory) Follow(id string, keys *Keys) (hasChanged bool) {
 // Confirm records a status that has arrived under the secret. Once that is one of the keyring, the former ones are forgotten.
 func (m *Memory) Confirm(keys *Keys, secret Secret, status *Status) (hasChanged bool) {
 	if keys.Has(secret) && len(m.Secrets) != len(keys.Secrets) {
-		m.Secrets, hasChanged = keys.Secrets, true
+		m.Secrets = keys.Secrets
+		hasChanged = true
 	}
 	if mark := status.Mark; mark.Voter != 0 && mark.Voter != m.Seen.Voter || mark.Saves > m.Seen.Saves {
-		m.Seen, hasChanged = mark, true
+		m.Seen = mark
+		hasChanged = true
 	}
 
 	return hasChanged

@@ -39,7 +39,8 @@ func (v *Voter) watchCandidate(m *election.Message) {
 	isContested := m.From != v.candidate && v.now < v.candidateUntil
 	switch {
 	case m.Kind == election.KindPreVote:
-		v.candidate, v.candidateUntil = m.From, v.now.Add(leases*v.config.Lease)
+		v.candidate = m.From
+		v.candidateUntil = v.now.Add(leases * v.config.Lease)
 	case m.Kind == election.KindRenew && isContested && v.disk == DiskWorks:
 		v.saveAt = min(v.saveAt, v.savingSince.Add(v.config.Lease))
 	}
@@ -64,7 +65,11 @@ func (v *Voter) maintainSaves() {
 	case v.isSaving && isDue:
 		v.setDisk(DiskSlow)
 	case !v.isSaving && (isDue || v.isAwaited):
-		v.isSaving, v.isForMachine, v.isAwaited, v.saving, v.savingSince = true, v.isAwaited, false, v.newest.Voter, v.now
+		v.isSaving = true
+		v.isForMachine = v.isAwaited
+		v.isAwaited = false
+		v.saving = v.newest.Voter
+		v.savingSince = v.now
 		if state := v.machine.State(); state.Record.RecordNumber == v.newest.Record.RecordNumber && state.Value.Stamp == v.newest.Value.Stamp {
 			v.newestProofs = v.proofs // a rotation of the keys changes them
 		}
@@ -78,15 +83,19 @@ func (v *Voter) SaveEnded(now election.Instant, result Disk) *Output {
 	v.begin(now)
 	var event election.Event = election.PersistFailed{}
 	if result == DiskWorks {
-		if event = (election.Persisted{}); v.saving != 0 {
-			v.savedVoter, v.saves = v.saving, v.saves+1
+		event = (election.Persisted{})
+		if v.saving != 0 {
+			v.savedVoter = v.saving
+			v.saves = v.saves + 1
 		}
 		if v.now >= v.slowAt() {
 			result = DiskSlow
 		}
 	}
 	v.setDisk(result)
-	if v.isSaving, v.saveAt = false, v.now.Add(markInterval); result != DiskWorks {
+	v.isSaving = false
+	v.saveAt = v.now.Add(markInterval)
+	if result != DiskWorks {
 		v.saveAt = v.now.Add(retryInterval)
 	}
 	if v.isForMachine {
@@ -98,6 +107,7 @@ func (v *Voter) SaveEnded(now election.Instant, result Disk) *Output {
 
 func (v *Voter) setDisk(disk Disk) {
 	if disk != v.disk {
-		v.disk, v.out.Notes = disk, append(v.out.Notes, "the disk "+disk.String())
+		v.disk = disk
+		v.out.Notes = append(v.out.Notes, "the disk "+disk.String())
 	}
 }

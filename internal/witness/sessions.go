@@ -49,7 +49,8 @@ func (v *Voter) greet(id Session, hello *Hello) (isAccepted bool) {
 		s = &session{id: id}
 		v.sessions = append(v.sessions, s)
 	}
-	s.hello, v.config = *hello, config
+	s.hello = *hello
+	v.config = config
 	if hello.Seen.IsAfter(Mark{Voter: v.savedVoter, Saves: v.saves}) {
 		v.forget(hello.Node)
 	}
@@ -68,7 +69,8 @@ func (v *Voter) configFor(hello *Hello) election.Config {
 	config := election.Config{Self: hello.Witness, Lease: hello.Lease, DriftPermille: hello.DriftPermille}
 	names := []election.NodeID{hello.Witness, hello.Node}
 	for _, s := range v.sessions {
-		names, config.DriftPermille = append(names, s.hello.Node), max(config.DriftPermille, s.hello.DriftPermille)
+		names = append(names, s.hello.Node)
+		config.DriftPermille = max(config.DriftPermille, s.hello.DriftPermille)
 	}
 	for _, voter := range v.newest.Record.Voters {
 		if voter.Node != "" {
@@ -93,7 +95,8 @@ func (v *Voter) route(s *session, cluster election.ClusterID) bool {
 	for _, other := range v.sessions {
 		other.isRoute = other.isRoute && !isTwin(other)
 	}
-	s.isRoute, s.isMember = true, isMember
+	s.isRoute = true
+	s.isMember = isMember
 
 	return true
 }

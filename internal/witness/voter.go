@@ -64,8 +64,12 @@ type Voter struct {
 func NewVoter(options Options) *Voter {
 	v := &Voter{options: options, now: options.Now, reported: Status{KnowsGroups: true}}
 	if saved := options.Saved; saved != nil {
-		v.proofs, v.saves, v.newest = saved.Proofs, saved.Saves, saved.State
-		v.newest.Value.Data, v.savedVoter, v.newestProofs = string(saved.Data), saved.State.Voter, saved.Proofs
+		v.proofs = saved.Proofs
+		v.saves = saved.Saves
+		v.newest = saved.State
+		v.newest.Value.Data = string(saved.Data)
+		v.savedVoter = saved.State.Voter
+		v.newestProofs = saved.Proofs
 	}
 	v.options.Saved = nil
 
@@ -102,7 +106,8 @@ func (v *Voter) Receive(now election.Instant, from Session, f *Frame) (_ *Output
 
 // Tick lets time pass.
 func (v *Voter) Tick(now election.Instant) *Output {
-	if v.begin(now); v.machine != nil {
+	v.begin(now)
+	if v.machine != nil {
 		v.perform(v.machine.Step(v.now, election.Ticked{}))
 	}
 
@@ -113,7 +118,8 @@ func (v *Voter) Tick(now election.Instant) *Output {
 func (v *Voter) Status() Status {
 	status := Status{Mark: Mark{Voter: v.savedVoter, Saves: v.saves}, Disk: v.disk, IsRestored: v.options.IsRestored, KnowsGroups: true}
 	if v.machine != nil {
-		status.Cluster, status.HearsSeveral = v.machine.State().Cluster, v.hearsSeveral()
+		status.Cluster = v.machine.State().Cluster
+		status.HearsSeveral = v.hearsSeveral()
 	}
 
 	return status
@@ -121,7 +127,8 @@ func (v *Voter) Status() Status {
 
 func (v *Voter) begin(now election.Instant) {
 	clear(v.out.Frames)
-	v.now, v.out = max(v.now, now), Output{Frames: v.out.Frames[:0]}
+	v.now = max(v.now, now)
+	v.out = Output{Frames: v.out.Frames[:0]}
 }
 
 func (v *Voter) end() *Output {
@@ -165,7 +172,9 @@ func (v *Voter) start() {
 func (v *Voter) forget(by election.NodeID) {
 	v.out.Notes = append(v.out.Notes, "the state is older than the one that "+string(by)+
 		" has seen, as after a restore from a backup; it is discarded, and the witness has no vote until a master gives it one")
-	v.machine, v.proofs, v.options.IsRestored = nil, Proofs{}, true
+	v.machine = nil
+	v.proofs = Proofs{}
+	v.options.IsRestored = true
 	v.saver = saver{isSaving: v.isSaving, savingSince: v.savingSince, disk: v.disk}
 }
 
@@ -187,7 +196,8 @@ func (v *Voter) receiveMessage(s *session, f *Frame) {
 	if state := v.machine.State(); m.Cluster == state.Cluster {
 		s.isMember = m.Cluster != 0 // the message may have made it one
 		if m.Record == state.Record.RecordNumber {
-			if v.proofs.Number = f.Proofs.Number; len(m.Votes) > 0 {
+			v.proofs.Number = f.Proofs.Number
+			if len(m.Votes) > 0 {
 				v.proofs.Votes = f.Proofs.Votes
 			}
 		}
@@ -210,8 +220,11 @@ func (v *Voter) receiveValue(value *Value) {
 
 // perform ignores election.FetchValue: a node sends its value when it sees an older stamp.
 func (v *Voter) perform(result election.Result) {
-	if v.wake = result.Wake; result.Persist != nil {
-		v.newest, v.newestProofs, v.isAwaited = *result.Persist, v.proofs, true
+	v.wake = result.Wake
+	if result.Persist != nil {
+		v.newest = *result.Persist
+		v.newestProofs = v.proofs
+		v.isAwaited = true
 	}
 	for _, action := range result.Actions {
 		switch action := action.(type) {

@@ -81,7 +81,8 @@ func (m *Machine) continuesOnFailure() bool {
 func (m *Machine) coordinationLost(group []PlanItem) string {
 	self := m.cluster.node(m.config.Self)
 	own := group[0].Node == m.config.Self
-	demotion, hasHandedOver := m.plan.demotion(), own && group[0].Action != ItemShutdown && group[0].Action != ItemSwitchover
+	demotion := m.plan.demotion()
+	hasHandedOver := own && group[0].Action != ItemShutdown && group[0].Action != ItemSwitchover
 	switch {
 	case m.continuesOnFailure(), own && group[0].Ordered && !group[0].DemoteOnly:
 		return "" // the last group ends the mastership as planned
@@ -103,7 +104,9 @@ func (m *Machine) coordinationLost(group []PlanItem) string {
 }
 
 func (m *Machine) set(item *PlanItem, state ItemState, reason string) {
-	item.State, item.Reason, item.Since = state, reason, m.now
+	item.State = state
+	item.Reason = reason
+	item.Since = m.now
 	m.dirty = true
 }
 
@@ -265,22 +268,35 @@ func (m *Machine) startItem(item *PlanItem, node Node) {
 	}
 	switch item.Action {
 	case ItemShutdown:
-		r.Force, r.AwaitsStandbys, r.AwaitsMaster = m.plan.Force, item.DemoteOnly, item.ClientsOnly
+		r.Force = m.plan.Force
+		r.AwaitsStandbys = item.DemoteOnly
+		r.AwaitsMaster = item.ClientsOnly
 	case ItemReboot:
 		r.Mode = cmp.Or(r.Mode, levels.ModeReboot)
 	case ItemSwitchover:
 		// Without a target, the vice takes over, or another node if the vice reports an obstacle.
-		r.Kind, r.Mode, r.Force = levels.OperationSwitchover, levels.ModeNone, m.plan.Force
+		r.Kind = levels.OperationSwitchover
+		r.Mode = levels.ModeNone
+		r.Force = m.plan.Force
 	case ItemLock:
-		r.Kind, r.Mode, r.Force, r.Unit = levels.OperationDisqualify, levels.ModeNone, m.plan.Force || m.plan.FollowsCheck, m.plan.Unit
+		r.Kind = levels.OperationDisqualify
+		r.Mode = levels.ModeNone
+		r.Force = m.plan.Force || m.plan.FollowsCheck
+		r.Unit = m.plan.Unit
 	case ItemUnlock:
-		r.Kind, r.Mode = levels.OperationQualify, levels.ModeNone
+		r.Kind = levels.OperationQualify
+		r.Mode = levels.ModeNone
 	case ItemRun, ItemAwait:
 	}
 	if !item.Ordered {
-		item.Incarnation, item.OperationBefore = node.Incarnation, node.Incarnation
+		item.Incarnation = node.Incarnation
+		item.OperationBefore = node.Incarnation
 	}
-	item.Ordered, item.RequestID, item.Number, item.EndError, item.EndedWell = true, m.nextItemRequest, 0, "", false
+	item.Ordered = true
+	item.RequestID = m.nextItemRequest
+	item.Number = 0
+	item.EndError = ""
+	item.EndedWell = false
 	item.Attempts++
 	m.nextItemRequest++
 	m.set(item, StateOrdered, "")
@@ -308,14 +324,16 @@ func (m *Machine) handleItemReply(ev ItemReplied) {
 	}
 	switch {
 	case ev.Answer == ItemAccepted:
-		item.Number, item.Incarnation = ev.Number, cmp.Or(ev.Incarnation, item.Incarnation)
+		item.Number = ev.Number
+		item.Incarnation = cmp.Or(ev.Incarnation, item.Incarnation)
 		item.HasBegun = true
 		m.set(item, StateAccepted, "")
 		m.handleOwnItemEnd(m.lastOwnEnded) // an operation that fails at once ends before its reply
 	case ev.Answer == ItemUnanswered && item.Attempts < maxAttempts:
 		since := item.Since
 		m.set(item, StateWaiting, "no reply: "+ev.Error)
-		item.Since, item.RetryAt = since, m.now.Add(m.config.Limits.RetryInterval)
+		item.Since = since
+		item.RetryAt = m.now.Add(m.config.Limits.RetryInterval)
 	case ev.Answer == ItemUnanswered:
 		m.set(item, StateFailed, fmt.Sprintf("did not reply to %d requests: %s", maxAttempts, ev.Error))
 	default:

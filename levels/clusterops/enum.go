@@ -42,7 +42,8 @@ func enumText[T ~uint8](value T, names []string) string {
 // parseEnum is the inverse of enumText. An unknown text gives the zero value and an error.
 func parseEnum[T ~uint8](into *T, text []byte, names []string) error {
 	value := slices.Index(names, string(text))
-	if *into = T(max(value, 0)); value < 0 {
+	*into = T(max(value, 0))
+	if value < 0 {
 		return fmt.Errorf("%q, want one of %q", text, names)
 	}
 

@@ -18,7 +18,8 @@ func (m *Machine) resume() {
 	}
 	m.planChecked = true
 	if m.plan.Incarnation != m.incarnation {
-		m.plan.Started, m.plan.Incarnation = m.now, m.incarnation
+		m.plan.Started = m.now
+		m.plan.Incarnation = m.incarnation
 		m.finishAfterReboot()
 
 		return
@@ -63,8 +64,12 @@ func (m *Machine) finish(result levels.OperationResult, why string) {
 		why += m.resultSummary()
 	}
 	view := m.planView()
-	view.Step, view.Result, view.Error, view.Ended = "ended", result, why, m.now
-	m.plan, m.dirty = nil, true
+	view.Step = "ended"
+	view.Result = result
+	view.Error = why
+	view.Ended = m.now
+	m.plan = nil
+	m.dirty = true
 	m.ended = append(m.ended, view)
 	if extra := len(m.ended) - maxFinishedOperations; extra > 0 {
 		m.ended = slices.Delete(m.ended, 0, extra)

@@ -123,7 +123,8 @@ func New(options Options) *Machine {
 
 // Step applies one event. Time must not go backward between steps.
 func (m *Machine) Step(now levels.Instant, event Event) Result {
-	m.now, m.result = now, Result{}
+	m.now = now
+	m.result = Result{}
 	m.applyEvent(event)
 	m.resume()
 	m.advance()
@@ -165,7 +166,8 @@ func (m *Machine) log(format string, args ...any) { m.emit(Log{Text: fmt.Sprintf
 // updateCluster replaces the snapshot of the cluster.
 func (m *Machine) updateCluster(next Cluster) {
 	next.Nodes = slices.Clone(next.Nodes)
-	m.cluster, m.clusterKnown = next, true
+	m.cluster = next
+	m.clusterKnown = true
 	m.trackOperations()
 }
 

@@ -109,7 +109,8 @@ func (p *Plan) clone() *Plan {
 		return nil
 	}
 	copied := *p
-	copied.Items, copied.Absent = slices.Clone(p.Items), slices.Clone(p.Absent)
+	copied.Items = slices.Clone(p.Items)
+	copied.Absent = slices.Clone(p.Absent)
 	copied.Checks = maps.Clone(p.Checks)
 
 	return &copied
@@ -169,7 +170,9 @@ func (m *Machine) handleClusterRequest(ev ClusterOperationRequested) {
 	case m.plan != nil && m.continuesOnFailure() && m.plan.Mode == plan.Mode: // all nodes may ask at once
 		m.result.Number = m.plan.ID
 	default:
-		plan.ID, plan.Incarnation, plan.Started = ev.Number, m.incarnation, m.now
+		plan.ID = ev.Number
+		plan.Incarnation = m.incarnation
+		plan.Started = m.now
 		m.begin(plan)
 	}
 }
@@ -178,7 +181,10 @@ func (m *Machine) begin(plan *Plan) {
 	if m.plan != nil {
 		m.finish(levels.ResultCanceled, fmt.Sprintf("replaced by operation %d, %v by %s", plan.ID, plan.Kind, plan.By))
 	}
-	m.plan, m.planChecked, m.dirty, m.result.Number = plan, true, true, plan.ID
+	m.plan = plan
+	m.planChecked = true
+	m.dirty = true
+	m.result.Number = plan.ID
 	m.emit(ReportStarted{Operation: m.planView()})
 }
 
@@ -198,7 +204,8 @@ func (m *Machine) newPlan(r machine.OperationRequested, survey *Survey) (*Plan, 
 	}
 	plan := &Plan{Kind: r.Kind, Mode: r.Mode, Force: r.Force, By: r.By, Reason: r.Reason}
 	if r.Kind == levels.OperationClusterShutdown {
-		if plan.Mode = cmp.Or(plan.Mode, levels.ModeReboot); m.cluster.IsMaster {
+		plan.Mode = cmp.Or(plan.Mode, levels.ModeReboot)
+		if m.cluster.IsMaster {
 			m.draftShutdown(plan)
 		} else {
 			m.draftWithoutMaster(plan)
@@ -209,7 +216,9 @@ func (m *Machine) newPlan(r machine.OperationRequested, survey *Survey) (*Plan, 
 	if why := append(m.rollingObstacles(r.Force, survey.FollowsCheck), survey.Obstacles...); len(why) > 0 {
 		return nil, &levels.RefusalError{Reason: strings.Join(levels.ProblemTexts(why), "; "), Obstacles: why}
 	}
-	plan.Unit, plan.Checks, plan.FollowsCheck = r.Unit, survey.Checks, survey.FollowsCheck
+	plan.Unit = r.Unit
+	plan.Checks = survey.Checks
+	plan.FollowsCheck = survey.FollowsCheck
 	m.draftRolling(plan)
 
 	return plan, nil

@@ -82,7 +82,8 @@ func (m *Machine) rollingObstacles(isForced, followsCheck bool) []levels.Problem
 
 // rollingPrecondition returns the precondition for which an item of a rolling reboot must wait, or "".
 func (m *Machine) rollingPrecondition(item *PlanItem, node Node) string {
-	isSelf, isForced := item.Node == m.config.Self, m.plan.Force
+	isSelf := item.Node == m.config.Self
+	isForced := m.plan.Force
 	switch {
 	case isSelf && m.cluster.IsMaster && item.Action != ItemUnlock && m.cluster.vice() == "",
 		item.Action == ItemSwitchover && m.cluster.vice() == "":
@@ -128,11 +129,14 @@ func (m *Machine) queryReturn(item *PlanItem) {
 // handleReturn gives a failing check less time than one without a verdict, or a copy that catches up. It still gets some, because a check
 // without a unit also fails while its service starts. One good answer is not enough, because a unit may crash again and again.
 func (m *Machine) handleReturn(ev ReturnReplied) {
-	item, limits := m.item(ev.ID), m.config.Limits
+	item := m.item(ev.ID)
+	limits := m.config.Limits
 	if item == nil || item.isFinal() {
 		return
 	}
-	item.RequestID, item.RetryAt, item.Reason = 0, m.now.Add(limits.RetryInterval), ev.Why
+	item.RequestID = 0
+	item.RetryAt = m.now.Add(limits.RetryInterval)
+	item.Reason = ev.Why
 	item.ServesSince = map[bool]levels.Instant{true: cmp.Or(item.ServesSince, m.now)}[ev.Why == ""]
 	if ev.HasFailed && item.FailingSince == 0 {
 		item.FailingSince = m.now
@@ -157,7 +161,9 @@ func (m *Machine) cancelRolling(r machine.OperationRequested) {
 	case r.DryRun:
 		m.result.Plan = []string{"finish the present step, and touch no further node: " + m.planText()}
 	default:
-		m.plan.CanceledBy, m.result.Number, m.dirty = r.By, m.plan.ID, true
+		m.plan.CanceledBy = r.By
+		m.result.Number = m.plan.ID
+		m.dirty = true
 	}
 }
 

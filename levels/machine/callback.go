@@ -189,7 +189,8 @@ func (t *tracker) trackRegistration(r *levels.Registration, hasSucceeded bool) {
 		return
 	}
 	before := t.absent(keyOf(r))
-	wasAbsent, isSameProcess := before != nil, before != nil && before.hasReconnectedAs(r)
+	wasAbsent := before != nil
+	isSameProcess := before != nil && before.hasReconnectedAs(r)
 	if isSameProcess && r.Unit == "" { // systemd may not be back on the bus yet
 		r.Unit = before.Unit
 	}
@@ -253,11 +254,13 @@ func (t *tracker) unreadyComponents(hasEnded func(unit string) bool) (members []
 			return
 		}
 		member := levels.MemberView{Component: r.Component, Unit: r.Unit, Outcome: outcome, Reason: reason, Ended: true, IsUnready: true}
-		member.Target, member.Optional = levels.Target{Group: levels.Init.String(), Level: r.Position.Level}, t.config.isOptionalCallback(r)
+		member.Target = levels.Target{Group: levels.Init.String(), Level: r.Position.Level}
+		member.Optional = t.config.isOptionalCallback(r)
 		if outcome == levels.OutcomeFailed && t.role.Leads() {
 			member.Target.Group = t.role.String()
 		}
-		isListed[r.Component], members = true, append(members, member)
+		isListed[r.Component] = true
+		members = append(members, member)
 	}
 	for i := range t.CatchUps {
 		if c := &t.CatchUps[i]; c.Failure != "" {

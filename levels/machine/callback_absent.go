@@ -91,7 +91,10 @@ func (t *tracker) noteReturn(r *levels.Registration) {
 		case isNewLevel && a.Component == r.Component && a.Position.Sequence == r.Position.Sequence && a.PID != r.PID:
 			t.forgetCallback(keyOf(&a.Registration))
 		case a.Component == r.Component, a.Unit == r.Unit && !a.HasLostBus:
-			a.IsReplaced, a.IsOverdue, a.Failure, a.Until = true, false, "", t.now.Add(recovery.BlockedDelay)
+			a.IsReplaced = true
+			a.IsOverdue = false
+			a.Failure = ""
+			a.Until = t.now.Add(recovery.BlockedDelay)
 		}
 	}
 }
@@ -102,7 +105,8 @@ func (t *tracker) expireAbsent() {
 	for i := len(t.Absent) - 1; i >= 0; i-- {
 		a := &t.Absent[i]
 		if a.Until != 0 && t.now >= a.Until {
-			a.Until, a.IsOverdue = 0, true
+			a.Until = 0
+			a.IsOverdue = true
 		}
 		isOver := a.IsOverdue && !t.mustReturn(a) || t.isSwitchedOff(a.Unit)
 		if isOver && (a.IsReplaced || a.Unit == "" || t.undemotedIndex(keyOf(&a.Registration)) < 0) {
@@ -154,7 +158,8 @@ func (t *tracker) observeUnits(ev ClientUnitsObserved, ended map[string]clientEn
 		case hasEnded:
 			t.noteEndedClient(a, member, wasStopped)
 		case a.Until == 0 && !a.IsOverdue:
-			a.Failure, a.Until = "", t.returnDeadline()
+			a.Failure = ""
+			a.Until = t.returnDeadline()
 		}
 	}
 	t.noteStoppingPrimaries(ev.Units, ended)

@@ -38,7 +38,9 @@ func (c *catchUp) order() int {
 
 // hasPassed reports whether the level of a new registration lies on the way to the node's present role, and will not call it.
 func (t *tracker) hasPassed(r *levels.Registration, hasSucceeded bool) bool {
-	run, role, sequence := t.run, t.role, r.Position.Sequence
+	run := t.run
+	role := t.role
+	sequence := r.Position.Sequence
 	if run.exists() {
 		role = run.to
 	}
@@ -166,13 +168,15 @@ func (t *tracker) beginCatchUps(open []MasterCall) (due []levels.RegistrationID)
 			isBusy[call.Registration.Client] = true
 		}
 	}
-	lowest, lowestOf := 0, map[levels.ClientID]int{}
+	lowest := 0
+	lowestOf := map[levels.ClientID]int{}
 	for i := range t.CatchUps {
 		c := &t.CatchUps[i]
 		if lowest != 0 && c.order() > lowest {
 			break
 		}
-		if lowestOf[c.Client] = cmp.Or(lowestOf[c.Client], c.order()); lowest == 0 && t.holdsOthers(c) {
+		lowestOf[c.Client] = cmp.Or(lowestOf[c.Client], c.order())
+		if lowest == 0 && t.holdsOthers(c) {
 			lowest = c.order()
 		}
 		isDelayed := c.RetryAt != 0 || t.Registering[c.Client] != 0 || isBusy[c.Client]

@@ -25,7 +25,8 @@ func (s *callbacks) noteDemoted(key registrationKey) {
 
 // noteDemoteAnswered applies a call that has succeeded. The program is then not stopping, even if it has just unregistered.
 func (s *callbacks) noteDemoteAnswered(r *levels.Registration) {
-	if s.noteDemoted(keyOf(r)); r.Position.Sequence == levels.Demote {
+	s.noteDemoted(keyOf(r))
+	if r.Position.Sequence == levels.Demote {
 		s.forgetStopped(r.Unit)
 	}
 }
@@ -59,7 +60,8 @@ func (t *tracker) mayMakePrimaries() bool {
 // notePrimary adds a new registration to the list.
 func (t *tracker) notePrimary(r *levels.Registration, mayBeListed bool) {
 	if r.Position.Sequence == levels.Demote && t.mayMakePrimaries() && isTracked(r) {
-		if t.forgetStopped(r.Unit); mayBeListed {
+		t.forgetStopped(r.Unit)
+		if mayBeListed {
 			t.noteDemoted(keyOf(r))
 		}
 		t.Undemoted = append(t.Undemoted, *r)
@@ -95,7 +97,8 @@ func (t *tracker) primariesOf(matches func(levels.Level) bool) (units []string) 
 		switch r := &t.Undemoted[i]; {
 		case r.Unit == decided, !matches(r.Position.Level):
 		case t.mayEnd(r):
-			decided, units = r.Unit, append(units, r.Unit)
+			decided = r.Unit
+			units = append(units, r.Unit)
 		case !isOwnService(r.Unit):
 			decided = r.Unit
 		}
@@ -113,7 +116,8 @@ func (t *tracker) strayPrimaries() (strays []levels.Registration) {
 	isListed := map[string]bool{}
 	for _, r := range t.Undemoted {
 		if !isListed[r.Component] && !t.config.isOptionalCallback(&r) && (!isMaster || !t.mayEnd(&r)) {
-			isListed[r.Component], strays = true, append(strays, r)
+			strays = append(strays, r)
+			isListed[r.Component] = true
 		}
 	}
 

@@ -59,7 +59,8 @@ func (t *tracker) noteRemovedPrimaries(before *layout.Targets) {
 
 // noteStoppingPrimaries applies an observation of the units.
 func (t *tracker) noteStoppingPrimaries(observed []string, ended map[string]clientEnd) {
-	leaving, outside := t.Leaving, t.outsidePrimaries()
+	leaving := t.Leaving
+	outside := t.outsidePrimaries()
 	maps.DeleteFunc(leaving, func(unit string, isRemoved bool) bool {
 		return !slices.Contains(outside, unit) || !isRemoved && slices.Contains(observed, unit)
 	})

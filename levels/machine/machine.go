@@ -180,8 +180,11 @@ func (m *Machine) indexConfig() {
 // indexParticipants rebuilds the maps of the running level's participants.
 func (m *Machine) indexParticipants() {
 	m.mayAwait = false
-	m.byTag, m.byComponent, m.busyCount = map[levels.Tag]int{}, map[string]int{}, 0
-	m.byTask, m.byMember = map[taskUnit]int{}, map[participantKey]int{}
+	m.byTag = map[levels.Tag]int{}
+	m.byComponent = map[string]int{}
+	m.busyCount = 0
+	m.byTask = map[taskUnit]int{}
+	m.byMember = map[participantKey]int{}
 	if m.state.Run == nil {
 		return
 	}
@@ -212,7 +215,8 @@ func (m *Machine) indexParticipant(i int) {
 // Step applies one event at the time now and returns the resulting actions. A rejected request
 // changes nothing.
 func (m *Machine) Step(now levels.Instant, ev Event) Result {
-	m.now, m.result = now, Result{}
+	m.now = now
+	m.result = Result{}
 	changed, err := m.applyEvent(ev)
 	m.result.Err = err
 	if err == nil && changed {

@@ -61,7 +61,8 @@ func (m *Machine) startReturning(observed []string, ended map[string]clientEnd) 
 		switch target, _ := programs.activeTarget(unit); {
 		case ended[unit].Outcome == levels.OutcomeWaiting, m.supervision().Blocker(target, unit, m.work()) != "":
 		case len(units) == 0 || target.Height() < lowest.Height():
-			lowest, units = target, []string{unit}
+			lowest = target
+			units = []string{unit}
 		case target.Height() == lowest.Height():
 			units = append(units, unit)
 		}

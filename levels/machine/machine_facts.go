@@ -105,7 +105,8 @@ func (m *Machine) isStartingAsMaster() bool {
 
 // heldFault returns the failure that the policy does not let the node pass, if any. It lasts through the attempts of the policy retry.
 func (m *Machine) heldFault() (_ levels.Fault, awaitsOperator bool) {
-	run, failed := m.state.Run, m.state.Failed
+	run := m.state.Run
+	failed := m.state.Failed
 	hasInitFailed := run == nil && failed != nil && failed.Sequence == levels.Init
 	if hasInitFailed && !m.state.MustReleaseRole { // else it is the recovery that has ended it
 		return levels.Fault{Kind: levels.FaultInit, Text: failed.Reason}, true

@@ -63,7 +63,8 @@ func (m *Machine) Check() error {
 }
 
 func (m *Machine) checkNode(test func(string, bool)) {
-	state, role := m.state.State, m.state.Role
+	state := m.state.State
+	role := m.state.Role
 	test("role-qualified", m.state.Qualified || !role.Leads())
 	test("leave-state", (m.state.Leave != nil) == state.HasLeft())
 	test("ready-state", !m.state.Ready || state == levels.StateUp || state == levels.StateShuttingDown)
@@ -94,7 +95,8 @@ func (m *Machine) checkLists(test func(string, bool)) {
 	test("follower-registered", slices.EqualFunc(m.state.Followers, following,
 		func(f follower, r levels.Registration) bool { return f.ID == r.ID && f.Position == r.Position }))
 	test("subscriber-order", ascending(m.state.CancelSubscribers, func(c levels.ClientID) levels.ClientID { return c }))
-	lasting, up := true, true
+	lasting := true
+	up := true
 	for target := range m.targets.Active {
 		lasting = lasting && !target.Momentary()
 	}
@@ -128,7 +130,8 @@ func (m *Machine) checkRun(test func(string, bool)) {
 	test("waits-order", waitsInOrder(run))
 	test("cancel-outcome", (run.Phase == levels.PhaseCancelling) == (run.CancelOutcome == outcomeCanceled || run.CancelOutcome == outcomeFailed) &&
 		(run.Phase == levels.PhaseCancelling || run.CancelOutcome == ""))
-	ordered, previous := true, -1
+	ordered := true
+	previous := -1
 	for _, record := range run.Levels {
 		index, ok := run.LevelRange.Index(record.Level)
 		ordered = ordered && ok && index > previous && index < run.Index && record.Reached != 0
@@ -163,7 +166,11 @@ func (m *Machine) checkParticipants(test func(string, bool)) {
 	run := m.state.Run
 	tasks := m.checkTasks(test)
 	tags := map[levels.Tag]bool{}
-	once, fresh, awaits, known, failed := true, true, true, true, false
+	once := true
+	fresh := true
+	awaits := true
+	known := true
+	failed := false
 	for i := range run.Participants {
 		participant := &run.Participants[i]
 		if participant.Tag != 0 {
@@ -186,7 +193,8 @@ func (m *Machine) checkParticipants(test func(string, bool)) {
 }
 
 func (m *Machine) checkTasks(test func(string, bool)) map[levels.TaskID]bool {
-	tasks, fresh := map[levels.TaskID]bool{}, true
+	tasks := map[levels.TaskID]bool{}
+	fresh := true
 	for _, task := range m.state.Run.Tasks {
 		fresh = fresh && !tasks[task.ID] && task.ID != 0 && task.ID < m.state.NextTask
 		tasks[task.ID] = true

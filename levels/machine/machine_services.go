@@ -20,7 +20,8 @@ func (m *Machine) Services() []levels.ServiceView {
 		for _, unit := range m.targets.Members[target] {
 			service := m.service(target, unit, ends[layout.Place{Target: target, Unit: unit}])
 			if i, listed := byUnit[unit]; !listed {
-				byUnit[unit], list = len(list), append(list, service)
+				byUnit[unit] = len(list)
+				list = append(list, service)
 			} else if !list[i].Wanted && (service.Wanted || service.State != levels.ServiceStopped) {
 				list[i] = service
 			}
@@ -52,19 +53,26 @@ func (m *Machine) service(target levels.Target, unit string, end levels.MemberVi
 	case phase != "":
 		service.State = phase
 	case end.Unit != "":
-		service.State, service.Reason, service.Optional = serviceState(&end), end.Reason, end.Optional
+		service.State = serviceState(&end)
+		service.Reason = end.Reason
+		service.Optional = end.Optional
 		service.EndUnseen = end.IsEndUnseen
 	case last.Outcome == levels.OutcomeFailed, last.Outcome == levels.OutcomePassed:
-		service.State, service.Reason, service.Optional = levels.ServiceFailed, last.Reason, last.Outcome == levels.OutcomePassed
+		service.State = levels.ServiceFailed
+		service.Reason = last.Reason
+		service.Optional = last.Outcome == levels.OutcomePassed
 	case !service.Wanted:
 	case last.Outcome == levels.OutcomeSkipped:
-		service.Reason, service.Optional = cmp.Or(last.Reason, "its condition is not met"), true
+		service.Reason = cmp.Or(last.Reason, "its condition is not met")
+		service.Optional = true
 	case last.Outcome == levels.OutcomeWaiting, last.Outcome == levels.OutcomeRunning:
 		service.State = levels.ServiceStarting
 	case isFailing:
-		service.State, service.Reason = levels.ServiceFailed, "check "+failing+" fails"
+		service.State = levels.ServiceFailed
+		service.Reason = "check " + failing + " fails"
 	case isInDoubt:
-		service.State, service.Reason = levels.ServiceUnknown, "check "+doubted+" is not passing"
+		service.State = levels.ServiceUnknown
+		service.Reason = "check " + doubted + " is not passing"
 	default:
 		service.State = levels.ServiceRunning
 	}

@@ -23,7 +23,8 @@ func (m *Machine) View() *levels.View {
 			view.Members = append(view.Members, cmp.Or(ended[layout.Place{Target: target, Unit: unit}], last, untried))
 		}
 	}
-	view.Pending, view.MissedCallbacks = m.openInvocations(), m.missedCallbacks()
+	view.Pending = m.openInvocations()
+	view.MissedCallbacks = m.missedCallbacks()
 	if run := m.state.Run; run != nil {
 		view.Run.Participants = run.visibleParticipants()
 	}
@@ -62,7 +63,8 @@ func (m *Machine) ViewSummary() *levels.View {
 		Recovery:      m.facts.View(),
 		NodeHealth:    m.state.NodeHealth,
 	}
-	view.MissingMembers, view.StrayPrimaries = m.supervision().MissingNow(), m.tracker().strayPrimaries()
+	view.MissingMembers = m.supervision().MissingNow()
+	view.StrayPrimaries = m.tracker().strayPrimaries()
 	if view.FailedPromote = m.memory.Backoff(m.node()); view.FailedPromote != nil && view.FailedPromote.Active {
 		view.Barred = view.FailedPromote
 	}

@@ -55,8 +55,11 @@ func cloneFollowers(followers []follower) []follower {
 // openMasterCall invokes a registration. The argument call has the flags and the subject.
 func (m *Machine) openMasterCall(id levels.RegistrationID, call levels.InvocationView) {
 	call.Registration, _ = m.callbacks.registration(id)
-	call.Tag, call.Position, call.Info = m.state.NextTag, call.Registration.Position, m.info()
-	call.Started, call.Deadline = m.now, m.now.Add(m.masterCallLimit(call.Registration))
+	call.Tag = m.state.NextTag
+	call.Position = call.Registration.Position
+	call.Info = m.info()
+	call.Started = m.now
+	call.Deadline = m.now.Add(m.masterCallLimit(call.Registration))
 	if run := m.state.Run; call.Position.Sequence == levels.Init && run != nil && run.Sequence == levels.Promote {
 		call.Info.Role = levels.RoleSpare // the program must not take the new role before its level of promote
 	}

@@ -141,7 +141,9 @@ func (m *Machine) observeNode(node *watchedNode, observed NodeObservation) {
 	if isPresent(node.Reported) && node.Boot != "" && m.now >= node.StaleUntil {
 		m.reportNode(node, levels.PeerChange{Node: observed.Node, Address: observed.Address, Event: levels.PeerLost})
 	}
-	node.Boot, node.StaleUntil, node.IsSuspect = observed.Boot, 0, false
+	node.Boot = observed.Boot
+	node.StaleUntil = 0
+	node.IsSuspect = false
 }
 
 // reportAt returns when the observation has lasted long enough to be reported, or 0 if it is no change.

@@ -69,12 +69,14 @@ func (m *Machine) cancelReconnect() map[levels.RegistrationID]MasterCall {
 	if !slices.ContainsFunc(m.state.MasterCalls, isOutdated) {
 		return nil
 	}
-	canceled, notice := map[levels.RegistrationID]MasterCall{}, NotifyCanceled{Sequence: levels.Reconnect}
+	canceled := map[levels.RegistrationID]MasterCall{}
+	notice := NotifyCanceled{Sequence: levels.Reconnect}
 	for _, call := range m.state.MasterCalls {
 		if !isOutdated(call) {
 			continue
 		}
-		canceled[call.Registration.ID], notice.LastLevel = call, call.Position.Level
+		canceled[call.Registration.ID] = call
+		notice.LastLevel = call.Position.Level
 		if client := call.Registration.Client; slices.Contains(m.state.CancelSubscribers, client) && !slices.Contains(notice.Clients, client) {
 			notice.Clients = append(notice.Clients, client)
 		}
@@ -130,7 +132,8 @@ func (m *Machine) ownProgress() MasterProgress {
 	}
 	progress := MasterProgress{Master: m.state.Config.Node, Term: m.state.Term, Ready: m.masterReady()}
 	if run := m.state.Run; run != nil && run.Sequence == levels.Init {
-		progress.Reached, progress.Started = m.state.Reached, m.state.ReachedAny
+		progress.Reached = m.state.Reached
+		progress.Started = m.state.ReachedAny
 	} else {
 		view := levels.View{Role: m.state.Role, Run: m.runView()}
 		progress.Reached, progress.Started = view.PromotedLevel()

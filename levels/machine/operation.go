@@ -22,7 +22,8 @@ func (m *Machine) startOperation(ev OperationRequested) error {
 		return fmt.Errorf("%v: %w", ev.Kind, err)
 	}
 	if m.state.State.HasLeft() || ev.DryRun { // it has nothing to stop in two parts
-		ev.AwaitsStandbys, ev.AwaitsMaster = false, false
+		ev.AwaitsStandbys = false
+		ev.AwaitsMaster = false
 	}
 	running := m.state.Operation
 	roleToRelease := m.roleToRelease(ev.Kind)
@@ -140,12 +141,15 @@ func (m *Machine) takeOverShutdown(running *OperationState, ev OperationRequeste
 	running.AwaitsMaster = running.AwaitsMaster && ev.AwaitsMaster
 	isOfAll := (&levels.RunRecord{OperationReason: ev.Reason}).ClusterOperation() == levels.OperationClusterShutdown
 	if running.StartsAgain || ev.isUrgent() && isOfAll {
-		running.Mode, running.Reason, running.StartsAgain = ev.Mode, ev.Reason, false
+		running.Mode = ev.Mode
+		running.Reason = ev.Reason
+		running.StartsAgain = false
 	}
 	if !ev.isForced() {
 		return
 	}
-	running.Forced, running.IsUrgent = true, running.IsUrgent || ev.isUrgent()
+	running.Forced = true
+	running.IsUrgent = running.IsUrgent || ev.isUrgent()
 	running.HadTakeoverTarget = running.HadTakeoverTarget && m.hasTakeoverTarget(ev)
 	running.BySystem = running.BySystem || ev.CallbacksOnly || isSystemRequest(ev.By)
 	keepsMode := running.IsUrgent || ev.Mode == levels.ModeReboot && (running.Mode == levels.ModeStandalone || running.Mode == levels.ModeSoftReboot)
@@ -191,9 +195,16 @@ func (m *Machine) leave(mode levels.Mode) {
 		Mode: mode, Reason: op.Reason, KeepVoting: op.KeepVoting, BySystem: op.BySystem && mode != levels.ModeNoboot, IsUrgent: op.IsUrgent,
 	}
 	m.state.Leave = &leaving
-	m.state.RoleReceived, m.state.MasterKnown, m.state.ElectionRole, m.state.DesiredRole = false, false, RoleChanged{}, levels.RoleUnknown
-	m.state.Master, m.state.Vice, m.state.MasterProgress = "", "", MasterProgress{}
-	m.state.PromoteAgain, m.state.MustReleaseRole, m.state.Failed = false, false, nil
+	m.state.RoleReceived = false
+	m.state.MasterKnown = false
+	m.state.ElectionRole = RoleChanged{}
+	m.state.DesiredRole = levels.RoleUnknown
+	m.state.Master = ""
+	m.state.Vice = ""
+	m.state.MasterProgress = MasterProgress{}
+	m.state.PromoteAgain = false
+	m.state.MustReleaseRole = false
+	m.state.Failed = nil
 	state := levels.StateLeaving
 	if mode == levels.ModeNoboot {
 		state = levels.StateDown
@@ -223,7 +234,10 @@ func (m *Machine) finishOperation(result levels.OperationResult, reason string) 
 	}
 	m.memory.NoteOperationEnd(m.node(), op.Kind, op.By, result)
 	view := op.OperationView
-	view.Step, view.Result, view.Error, view.Ended = "ended", result, reason, m.now
+	view.Step = "ended"
+	view.Result = result
+	view.Error = reason
+	view.Ended = m.now
 	m.state.Operations = append(m.state.Operations, view)
 	if extra := len(m.state.Operations) - maxFinishedOperations; extra > 0 {
 		m.state.Operations = slices.Delete(m.state.Operations, 0, extra)

@@ -153,7 +153,8 @@ func (m *Machine) describeCalls(run *RunState, level levels.Level, stopped dryRu
 }
 
 func (m *Machine) describeStage(stage Stage, stopped dryRun) []string {
-	target, units := stage.Target, stage.Units
+	target := stage.Target
+	units := stage.Units
 	if len(units) == 0 {
 		units = slices.DeleteFunc(slices.Clone(m.targets.Members[target]), func(u string) bool { return m.isRetained(target, stage.RetainedRole, u) })
 	}

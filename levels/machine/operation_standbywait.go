@@ -59,9 +59,14 @@ func (m *Machine) abortStandbyWait() bool {
 	switch op := m.state.Operation; {
 	case !isReached:
 	case op.Forced:
-		op.AwaitsStandbys, op.AwaitsMaster = false, false
+		op.AwaitsStandbys = false
+		op.AwaitsMaster = false
 	case op.Clients.HasCalled && (m.callsClients(&op.Clients, levels.Shut) || m.callsClients(&op.Clients, levels.Disqualify)):
-		op.AwaitsMaster, op.KeepVoting, op.Mode, op.Reason, op.StartsAgain = false, false, levels.ModeNoboot, "", true
+		op.AwaitsMaster = false
+		op.KeepVoting = false
+		op.Mode = levels.ModeNoboot
+		op.Reason = ""
+		op.StartsAgain = true
 	default:
 		m.finishOperation(levels.ResultFailed, advice.ShutdownEndedEarly)
 	}
@@ -77,7 +82,8 @@ func (m *Machine) planClientPart(ev OperationRequested) (part clientPart) {
 	if ev.ClusterSummary != nil {
 		part.Replicas = strings.Join(ev.ClusterSummary.Replicas, " ")
 	}
-	run, lowest := m.blankRun(planStep{sequence: levels.Shut}), max(1, m.replicaHeight(&part))
+	run := m.blankRun(planStep{sequence: levels.Shut})
+	lowest := max(1, m.replicaHeight(&part))
 	for level := range run.LevelRange.All() {
 		mirror := run.InitLevelRange.Len() - 1 - part.ShutLevels
 		isAbove := level != levels.Last && mirror >= 0 && (levels.Target{Level: run.InitLevelRange.At(mirror)}).Height() >= lowest
@@ -96,7 +102,8 @@ func (m *Machine) calledAt(part *clientPart, position levels.Position) (clients,
 	for r := range m.callbacks.knownCallbacks() {
 		if r.Position == position && r.Component != names.GroupsComponent {
 			isReplica := m.isOfReplica(part, r)
-			clients, replicas = clients || !isReplica, replicas || isReplica
+			clients = clients || !isReplica
+			replicas = replicas || isReplica
 		}
 	}
 
@@ -136,7 +143,8 @@ func (m *Machine) clientSequences(op *OperationState) []levels.Sequence {
 	if !op.AwaitsMaster {
 		return nil
 	}
-	part, role := &op.Clients, m.state.Role
+	part := &op.Clients
+	role := m.state.Role
 	hasClients := slices.ContainsFunc(slices.Collect(maps.Keys(m.targets.Members)), func(t levels.Target) bool { return len(m.clientsOf(part, t)) > 0 })
 
 	return slices.DeleteFunc([]levels.Sequence{levels.Demote, levels.Disqualify, levels.Shut}, func(sequence levels.Sequence) bool {

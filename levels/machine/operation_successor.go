@@ -139,7 +139,8 @@ func (m *Machine) updateSuccessorWait() bool {
 	case op.Kind == levels.OperationSwitchover && m.failOnWrongSuccessor(op):
 		return true
 	}
-	if m.trackSuccessor(op.SuccessorWait); op.Kind == levels.OperationShutdown && m.isHeldMaster(op.SuccessorWait.Successor) {
+	m.trackSuccessor(op.SuccessorWait)
+	if op.Kind == levels.OperationShutdown && m.isHeldMaster(op.SuccessorWait.Successor) {
 		op.SuccessorWait.Until = min(op.SuccessorWait.Until, m.now.Add(m.takeoverLimit())) // the wait blocks all other operations
 	}
 	switch {
@@ -190,7 +191,10 @@ func (m *Machine) trackSuccessor(w *SuccessorWait) {
 		w.VacantUntil = w.FirstVacancy.Add(m.namingLimit(w.Role))
 	case node == "":
 	case node != w.Successor || term != w.SuccessorTerm:
-		w.Successor, w.SuccessorTerm, w.Until, w.VacantUntil = node, term, m.now.Add(m.readyLimit(w.Role)), 0
+		w.Successor = node
+		w.SuccessorTerm = term
+		w.Until = m.now.Add(m.readyLimit(w.Role))
+		w.VacantUntil = 0
 	default:
 		w.VacantUntil = 0
 	}

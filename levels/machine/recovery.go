@@ -38,7 +38,8 @@ func (m *Machine) retreat() bool {
 
 // giveRoleBack ends the mastership without a switchover, as after a failed promote.
 func (m *Machine) giveRoleBack(move *recovery.Move, facts *recovery.Facts) {
-	run, reason := m.state.Run, move.Cause.String()
+	run := m.state.Run
+	reason := move.Cause.String()
 	m.memory.NoteGivingUp(m.supervision(), facts)
 	if move.LetsGo {
 		m.memory.NoteLettingGo(m.node(), move.Cause.Fault)

@@ -14,7 +14,8 @@ import (
 // recoversStart reports whether the recovery decides about a failure of the participant. What a link alone has added to a standby, or to
 // init, is not known to matter, so the policy of its sequence applies.
 func (m *Machine) recoversStart(p *ParticipantState) bool {
-	run, node := m.state.Run, m.node()
+	run := m.state.Run
+	node := m.node()
 	if p.Stop || !m.state.Config.followsDefault(p) || !node.MayRestartUnits() {
 		return false
 	}
@@ -131,7 +132,9 @@ func (m *Machine) handleStall() bool {
 	if !m.isStalled() {
 		return false
 	}
-	run, units, work := m.state.Run, m.supervision(), m.work()
+	run := m.state.Run
+	units := m.supervision()
+	work := m.work()
 	for _, target := range layout.Sorted(m.targets.Members) {
 		isAhead := target.Group == run.To.String() && !m.targets.Active[target] && target.Height() > levels.SequenceTarget(run.position()).Height()
 		mayStart := func(unit string) bool {

@@ -32,9 +32,12 @@ func (m *Machine) sync(ev SyncRequested) error {
 	case m.selectSync(func(s *SyncState) bool { return !s.FailedOnly || s.Task.Stop }):
 		m.state.Sync.Repeat = true
 		if m.state.Sync.Only != "" { // its only start has been ordered
-			m.state.Sync.Only, m.state.Sync.Queue, m.state.Sync.NewOnly = "", nil, true
+			m.state.Sync.Only = ""
+			m.state.Sync.Queue = nil
+			m.state.Sync.NewOnly = true
 		}
-		m.state.Sync.NewOnly, m.state.Sync.FailedOnly = m.state.Sync.NewOnly && ev.NewOnly, false
+		m.state.Sync.NewOnly = m.state.Sync.NewOnly && ev.NewOnly
+		m.state.Sync.FailedOnly = false
 	default:
 		m.state.Sync = &SyncState{Repeat: true, NewOnly: ev.NewOnly, Beside: m.state.Sync}
 		m.syncNext()
@@ -75,7 +78,8 @@ func (m *Machine) syncNext() {
 		sync.Queue = sync.Queue[1:]
 		missing, all := m.missingMembers(target)
 		if sync.Only != "" {
-			missing, all = slices.DeleteFunc(slices.Clone(missing), func(unit string) bool { return unit != sync.Only }), false
+			missing = slices.DeleteFunc(slices.Clone(missing), func(unit string) bool { return unit != sync.Only })
+			all = false
 		}
 		taken := sync.Beside.units(m.targets)
 		isTaken := func(unit string) bool { return taken[unit] }
@@ -149,7 +153,8 @@ func (m *Machine) syncFinished(ev TaskFinished) {
 	}
 	named := map[string]bool{}
 	for _, member := range ev.Members {
-		if named[member.Unit] = true; !slices.Contains(m.state.Sync.Settled, member.Unit) {
+		named[member.Unit] = true
+		if !slices.Contains(m.state.Sync.Settled, member.Unit) {
 			m.finishSync(task.Target, member)
 		}
 	}
@@ -214,7 +219,8 @@ func (m *Machine) selectSync(matches func(*SyncState) bool) bool {
 	for link := &m.state.Sync; *link != nil; link = &(*link).Beside {
 		if sync := *link; matches(sync) {
 			*link = sync.Beside
-			sync.Beside, m.state.Sync = m.state.Sync, sync
+			sync.Beside = m.state.Sync
+			m.state.Sync = sync
 
 			return true
 		}
@@ -251,7 +257,9 @@ func (m *Machine) SyncedUnits() []string {
 
 func (s *SyncState) clone() *SyncState {
 	if s = clone(s); s != nil {
-		s.Queue, s.Task.Units, s.Beside = slices.Clone(s.Queue), slices.Clone(s.Task.Units), s.Beside.clone()
+		s.Queue = slices.Clone(s.Queue)
+		s.Task.Units = slices.Clone(s.Task.Units)
+		s.Beside = s.Beside.clone()
 	}
 
 	return s

@@ -214,7 +214,8 @@ func (m *Machine) levelReached() {
 	m.recordLevel(m.now)
 	switch run.Sequence {
 	case levels.Init:
-		m.state.Reached, m.state.ReachedAny = run.level(), true
+		m.state.Reached = run.level()
+		m.state.ReachedAny = true
 	case levels.Shut:
 		m.recordStoppedUnits()
 	case levels.Promote, levels.Demote, levels.Disqualify, levels.Qualify, levels.SequenceUnknown, levels.MasterChange, levels.Reconnect, levels.NodeChange:
@@ -229,9 +230,19 @@ func (m *Machine) levelReached() {
 
 func (m *Machine) enterLevel(index int) {
 	run := m.state.Run
-	run.Index, run.Entered, run.WaitUntil, run.Wake = index, m.now, 0, 0
-	run.LevelInvoked, run.MissingComponents, run.Participants, run.Tasks, run.Waits = false, nil, nil, nil, nil
-	run.Phase, run.Reason, run.Retries, run.RetryAt = levels.PhaseRunning, "", 0, 0
+	run.Index = index
+	run.Entered = m.now
+	run.WaitUntil = 0
+	run.Wake = 0
+	run.LevelInvoked = false
+	run.MissingComponents = nil
+	run.Participants = nil
+	run.Tasks = nil
+	run.Waits = nil
+	run.Phase = levels.PhaseRunning
+	run.Reason = ""
+	run.Retries = 0
+	run.RetryAt = 0
 	run.PendingStages = m.stages(run, index)
 	m.indexParticipants()
 }
@@ -246,14 +257,18 @@ func (m *Machine) startRun(st planStep) {
 	m.state.Failed = nil
 	switch st.sequence {
 	case levels.Init:
-		m.state.Ready, m.state.ReachedAny, m.state.Reached = false, false, 0
-		m.state.StoppedUnits, m.state.RegisterUntil = nil, 0
+		m.state.Ready = false
+		m.state.ReachedAny = false
+		m.state.Reached = 0
+		m.state.StoppedUnits = nil
+		m.state.RegisterUntil = 0
 		m.setStateAndRole(levels.StateInitializing, st.to)
 	case levels.Promote:
 		m.state.PromoteAgain = false
 		m.setStateAndRole(m.state.State, st.to)
 	case levels.Shut:
-		m.state.Ready, m.state.StoppedUnits = m.state.Ready && run.StopsClients, nil
+		m.state.Ready = m.state.Ready && run.StopsClients
+		m.state.StoppedUnits = nil
 	case levels.Demote, levels.Disqualify, levels.Qualify, levels.SequenceUnknown, levels.MasterChange, levels.Reconnect, levels.NodeChange:
 	}
 	m.recovery().noteRun(run)
@@ -337,7 +352,8 @@ func (m *Machine) setStateAndRole(state levels.NodeState, role levels.Role) {
 		return
 	}
 	m.emit(ReportStateChanged{State: state, Role: role, OldState: m.state.State, OldRole: m.state.Role})
-	m.state.State, m.state.Role = state, role
+	m.state.State = state
+	m.state.Role = role
 }
 
 // firstFailure returns the name and the reason of the first failed participant of the level, if there is a run and it has one.

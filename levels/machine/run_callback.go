@@ -154,7 +154,8 @@ func (m *Machine) busLost() {
 		m.closeInvocation(i)
 		if participant.Outcome == levels.OutcomeRunning {
 			participant.Reason = "bus connection lost, waiting for the component to register again"
-			participant.IsAwaited, m.mayAwait = m.tracker().isOfMember(&participant.Registration), true
+			participant.IsAwaited = m.tracker().isOfMember(&participant.Registration)
+			m.mayAwait = true
 			if participant.Deadline == 0 {
 				m.setDeadline(i, max(m.state.Config.RegistrationTimeout, secondAttemptLimit))
 			}
@@ -177,7 +178,8 @@ func (m *Machine) invoke(i int, registration levels.Registration) {
 	m.state.NextTag++
 	m.byTag[participant.Tag] = i
 	m.startParticipant(i, m.effectiveTimeout(participant))
-	run.LastLevel, run.Invoked = run.level(), true
+	run.LastLevel = run.level()
+	run.Invoked = true
 	m.emit(Invoke{
 		Tag: participant.Tag, Registration: registration, Position: participant.Position, Noboot: run.Noboot, Failover: run.Failover,
 		Info: run.Info, CatchUp: m.callbacks.isCatchUp(&registration),

@@ -24,7 +24,8 @@ func (m *Machine) awaitAbsent() {
 func (m *Machine) await(i int, r levels.Registration, reason string) {
 	m.closeInvocation(i)
 	p := &m.state.Run.Participants[i]
-	if p.Registration = r; m.state.Config.isOptionalCallback(&r) {
+	p.Registration = r
+	if m.state.Config.isOptionalCallback(&r) {
 		p.Registration.OnFailure = levels.PolicyContinue
 	}
 	limit := cmp.Or(m.effectiveTimeout(p), defaultTimeout)
@@ -32,7 +33,9 @@ func (m *Machine) await(i int, r levels.Registration, reason string) {
 		limit = min(limit, secondAttemptLimit)
 	}
 	m.startParticipant(i, limit)
-	p.Reason, p.IsAwaited, m.mayAwait = reason, true, true
+	p.Reason = reason
+	p.IsAwaited = true
+	m.mayAwait = true
 }
 
 // followAwaited ends the waits that are over or in vain.
@@ -59,7 +62,8 @@ func (m *Machine) followAwaited() {
 func (m *Machine) followAbsent(i int) {
 	run := m.state.Run
 	p := &run.Participants[i]
-	a, unit := m.callbacks.absent(keyOf(&p.Registration)), p.Registration.Unit
+	a := m.callbacks.absent(keyOf(&p.Registration))
+	unit := p.Registration.Unit
 	isReturning := slices.Contains(m.callbacks.Returning, unit)
 	_, isWanted := m.tracker().activeTarget(unit)
 	switch {

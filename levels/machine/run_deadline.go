@@ -70,7 +70,10 @@ func (m *Machine) handleTimeout(i int) bool {
 	case participant.Kind == levels.KindCallback:
 		m.reportFailure(i, fmt.Sprintf("timed out after %v", limit))
 	case m.state.Run.Phase == levels.PhaseCancelling:
-		participant.Outcome, participant.Reason, participant.Ended, participant.StopAttempts = levels.OutcomePassed, levels.ReasonCanceled, m.now, 1
+		participant.Outcome = levels.OutcomePassed
+		participant.Reason = levels.ReasonCanceled
+		participant.Ended = m.now
+		participant.StopAttempts = 1
 		m.escalate(i)
 
 		return false
@@ -113,7 +116,8 @@ func (m *Machine) escalate(i int) {
 
 		return
 	}
-	if m.recovery().noteForcedStop(participant, false); participant.StopAttempts == 2 {
+	m.recovery().noteForcedStop(participant, false)
+	if participant.StopAttempts == 2 {
 		m.emit(ReportDropped{Reason: fmt.Sprintf("unit %s still runs %v after its forced stop; see: systemctl status %s",
 			participant.Name, secondAttemptLimit, shell.Quote(participant.Name))})
 	}
@@ -136,7 +140,8 @@ func (m *Machine) requestUnitStop(i int, kill bool) {
 // has as much time as any other.
 func (m *Machine) limitStop(i int, kill bool) {
 	participant := &m.state.Run.Participants[i]
-	participant.Deadline, participant.IsOverdue = 0, false
+	participant.Deadline = 0
+	participant.IsOverdue = false
 	if kill || !m.mayWait() {
 		m.setDeadline(i, m.retryLimit(participant))
 	} else {

@@ -66,7 +66,8 @@ func (m *Machine) applyCompletedRun(run *RunState) {
 		m.setStateAndRole(m.state.State, levels.RoleSpare)
 		m.emit(ReportQualified{Node: m.state.Config.Node, Qualified: true})
 	case levels.Shut:
-		m.state.ReachedAny, m.state.Reached = false, 0
+		m.state.ReachedAny = false
+		m.state.Reached = 0
 		if op != nil {
 			op.Shut = true
 		}
@@ -99,7 +100,8 @@ func (m *Machine) applyFailedRun(run *RunState, reason string) {
 	case levels.Init:
 		m.finishStart(levels.ResultFailed, reason)
 	case levels.Promote:
-		m.state.MustReleaseRole, m.state.PromoteAgain = true, false
+		m.state.MustReleaseRole = true
+		m.state.PromoteAgain = false
 		m.memory.NotePromoteFailure(m.node(), run.To, reason, run.firstFailure())
 	case levels.Demote:
 		m.state.Failed = nil // the operation reports the reason, and the node promotes again
@@ -130,7 +132,8 @@ func (m *Machine) setQualified(qualified bool) {
 	if m.state.Qualified == qualified {
 		return
 	}
-	m.state.Qualified, m.state.QualifiedChanged = qualified, true
+	m.state.Qualified = qualified
+	m.state.QualifiedChanged = true
 	m.emit(PersistQualified{Qualified: qualified})
 }
 
@@ -152,7 +155,8 @@ func (m *Machine) cancel(outcome, reason string) {
 	}
 	m.enterPhase(levels.PhaseCancelling, reason)
 	run.CancelOutcome = outcome
-	run.PendingStages, run.WaitUntil = nil, 0
+	run.PendingStages = nil
+	run.WaitUntil = 0
 	var starting []int
 	for i := range run.Participants {
 		participant := &run.Participants[i]
@@ -190,7 +194,9 @@ func (m *Machine) stopStarting(starting []int) {
 	for _, i := range starting {
 		participant := &run.Participants[i]
 		if participant.Outcome == levels.OutcomeRunning {
-			participant.Outcome, participant.Reason, participant.Ended = levels.OutcomePassed, levels.ReasonCanceled, m.now
+			participant.Outcome = levels.OutcomePassed
+			participant.Reason = levels.ReasonCanceled
+			participant.Ended = m.now
 		}
 		if slices.Contains(units, participant.Name) { // wanted by two targets: only one entry waits
 			m.markIdle(i)

@@ -27,7 +27,8 @@ func (m *Machine) isWaiting() bool {
 		missingComponents = nil // their units may be deferred
 	}
 	if len(missingComponents) == 0 {
-		run.WaitUntil, run.MissingComponents = 0, nil
+		run.WaitUntil = 0
+		run.MissingComponents = nil
 	} else if limit := m.waitLimit(); run.WaitUntil == 0 && len(run.MissingComponents) == 0 && limit > 0 {
 		run.WaitUntil = m.now.Add(limit)
 	}
@@ -38,7 +39,8 @@ func (m *Machine) isWaiting() bool {
 			reason += fmt.Sprintf(" (and %d more)", len(missingComponents)-1)
 		}
 	} else {
-		run.WaitUntil, run.MissingComponents = 0, missingComponents
+		run.WaitUntil = 0
+		run.MissingComponents = missingComponents
 		reason = cmp.Or(stall, m.tracker().catchUpReason(), m.gateReason())
 	}
 
@@ -100,7 +102,8 @@ func (m *Machine) gateReason() string {
 	if run.Index == 0 || run.To == levels.RoleVice && !m.state.Config.GateVice && !m.servesEveryRole() {
 		return ""
 	}
-	progress, below := m.state.MasterProgress, run.LevelRange.At(run.Index-1)
+	progress := m.state.MasterProgress
+	below := run.LevelRange.At(run.Index - 1)
 	hasReached := progress.Complete || progress.Started && reachedAtLeast(run.LevelRange, progress.Reached, run.Index-1)
 	if progress.Master == m.state.Master && hasReached {
 		return ""

@@ -146,7 +146,9 @@ func (m *Machine) abort(sequence levels.Sequence) error {
 // and groups have stopped their services, and wait for this one. A run that cannot be undone gets the long default of
 // shutdown.timeout, because it then continues past the failure.
 func (m *Machine) holdLimit() levels.Instant {
-	op, run, config := m.state.Operation, m.state.Run, &m.state.Config.Recovery
+	op := m.state.Operation
+	run := m.state.Run
+	config := &m.state.Config.Recovery
 	if op == nil || run.OperationID != op.ID || (&levels.RunRecord{OperationReason: op.Reason}).ClusterOperation() != levels.OperationClusterShutdown {
 		return 0
 	}
@@ -163,7 +165,8 @@ func (r *RunState) canBeUndone() bool {
 
 // endHoldIfDue does at the holdLimit what the default policy would have done at once, and reports whether it did.
 func (m *Machine) endHoldIfDue() bool {
-	run, limit := m.state.Run, m.holdLimit()
+	run := m.state.Run
+	limit := m.holdLimit()
 	if limit == 0 || m.now < limit || run.failuresText() == "" {
 		return false
 	}

@@ -20,9 +20,18 @@ func (m *Machine) addParticipant(participant ParticipantState) int {
 // startParticipant marks a participant as running. A limit of 0 sets no deadline.
 func (m *Machine) startParticipant(i int, limit time.Duration) {
 	participant := &m.state.Run.Participants[i]
-	participant.Outcome, participant.Reason, participant.Policy, participant.IsAwaited = levels.OutcomeRunning, "", levels.PolicyInherit, false
-	participant.Started, participant.Ended, participant.Deadline, participant.StopAttempts = m.now, 0, 0, 0
-	participant.Extended, participant.IsOverdue, participant.LateKills, participant.WasKilled = false, false, 0, false
+	participant.Outcome = levels.OutcomeRunning
+	participant.Reason = ""
+	participant.Policy = levels.PolicyInherit
+	participant.IsAwaited = false
+	participant.Started = m.now
+	participant.Ended = 0
+	participant.Deadline = 0
+	participant.StopAttempts = 0
+	participant.Extended = false
+	participant.IsOverdue = false
+	participant.LateKills = 0
+	participant.WasKilled = false
 	m.setDeadline(i, limit)
 	m.setBusy(i, true)
 }
@@ -56,7 +65,10 @@ func (m *Machine) setBusy(i int, busy bool) {
 // finishParticipant records a result that is not a failure.
 func (m *Machine) finishParticipant(i int, outcome levels.Outcome, reason string) {
 	participant := &m.state.Run.Participants[i]
-	participant.Outcome, participant.Reason, participant.Ended, participant.Policy = outcome, reason, m.now, levels.PolicyInherit
+	participant.Outcome = outcome
+	participant.Reason = reason
+	participant.Ended = m.now
+	participant.Policy = levels.PolicyInherit
 	m.setBusy(i, false)
 }
 
@@ -69,7 +81,9 @@ func (m *Machine) failParticipant(i int, reason string) {
 // reportFailure records and reports a failure. A member stays busy if it has yet to be stopped.
 func (m *Machine) reportFailure(i int, reason string) {
 	participant := &m.state.Run.Participants[i]
-	participant.Outcome, participant.Reason, participant.Ended = levels.OutcomeFailed, reason, m.now
+	participant.Outcome = levels.OutcomeFailed
+	participant.Reason = reason
+	participant.Ended = m.now
 	participant.Policy = m.effectivePolicy(participant)
 	m.recovery().noteFailure(participant)
 	if participant.Kind == levels.KindCallback {

@@ -54,7 +54,8 @@ func (m *Machine) desiredRole() levels.Role {
 // planRoleChange returns the next step towards the desired role. It depends only on the current
 // state, so it also gives the right step after a canceled run.
 func (m *Machine) planRoleChange() planStep {
-	from, to := m.state.Role, m.desiredRole()
+	from := m.state.Role
+	to := m.desiredRole()
 	run := func(sequence levels.Sequence, to levels.Role, cause string) planStep {
 		return planStep{kind: stepRun, sequence: sequence, from: from, to: to, cause: cause, lost: m.lostLease(sequence)}
 	}
@@ -255,7 +256,8 @@ func (m *Machine) beginNextStep() bool {
 
 // cancelReason says why the run in progress must be canceled, or returns "".
 func (m *Machine) cancelReason() string {
-	run, op := m.state.Run, m.state.Operation
+	run := m.state.Run
+	op := m.state.Operation
 	if run.Sequence == levels.Shut || op != nil && run.OperationID == op.ID {
 		return ""
 	}

@@ -118,7 +118,8 @@ func (m *Machine) extend(participant *ParticipantState, more, shutdownTimeout ti
 	if deadline = deadline.Add(m.reloadTime()); more == 0 || deadline <= participant.Deadline {
 		return
 	}
-	participant.Deadline, participant.Extended = deadline, true
+	participant.Deadline = deadline
+	participant.Extended = true
 	if task := m.findTask(participant.Task); task != nil && task.Deadline != 0 {
 		task.Deadline = max(task.Deadline, deadline.Add(secondAttemptLimit))
 	}

@@ -41,10 +41,13 @@ func (m *Machine) planStops(run *RunState) (stops []plannedStop) {
 	if len(calledAt) == 0 {
 		return nil
 	}
-	limit, earliest, below := run.LevelRange.Len(), run.LevelRange.Len(), 0
+	limit := run.LevelRange.Len()
+	earliest := run.LevelRange.Len()
+	below := 0
 	for _, target := range slices.SortedFunc(maps.Keys(m.targets.Members), layout.CompareHeights) {
 		if target.Height() > below {
-			limit, below = earliest, target.Height()
+			limit = earliest
+			below = target.Height()
 		}
 		mirror, isStopped := run.stopIndex(target)
 		for _, unit := range m.targets.Members[target] {
@@ -57,7 +60,8 @@ func (m *Machine) planStops(run *RunState) (stops []plannedStop) {
 					stop.Index = max(stop.Index, index)
 				}
 			}
-			stops, earliest = append(stops, stop), min(earliest, stop.Index)
+			stops = append(stops, stop)
+			earliest = min(earliest, stop.Index)
 		}
 	}
 
@@ -66,7 +70,8 @@ func (m *Machine) planStops(run *RunState) (stops []plannedStop) {
 
 // lateStops returns the stops of those targets of which a member stops after its mirror level.
 func (m *Machine) lateStops(run *RunState) []plannedStop {
-	stops, isLate := m.planStops(run), map[levels.Target]bool{}
+	stops := m.planStops(run)
+	isLate := map[levels.Target]bool{}
 	for _, stop := range stops {
 		isLate[stop.Target] = isLate[stop.Target] || stop.Index > stop.Mirror
 	}
@@ -96,7 +101,8 @@ func withLateStops(run *RunState, index int, stages []Stage) []Stage {
 		if index == first.Mirror {
 			at = max(slices.IndexFunc(stages, isUsual), 0)
 		}
-		if stages = slices.DeleteFunc(stages, isUsual); len(stage.Units) > 0 {
+		stages = slices.DeleteFunc(stages, isUsual)
+		if len(stage.Units) > 0 {
 			stages = slices.Insert(stages, at, stage)
 		}
 	}
@@ -111,7 +117,8 @@ func (m *Machine) missedCallbacks() (missed []levels.MissedCallback) {
 		position levels.Position
 		catchUp  bool
 	}
-	reasons, isUnreachable := map[place]string{}, map[registrationKey]bool{}
+	reasons := map[place]string{}
+	isUnreachable := map[registrationKey]bool{}
 	for r := range m.callbacks.knownCallbacks() {
 		if !m.targets.IsMember(r.Unit) || !isTracked(r) {
 			continue
@@ -135,7 +142,9 @@ func (m *Machine) missedCallbacks() (missed []levels.MissedCallback) {
 
 // unreachableReason says why the unit of a callback does not run at its level, with the cure, or returns "".
 func (m *Machine) unreachableReason(r *levels.Registration) string {
-	targets, sequence, unit := m.targets.LastingOf(r.Unit), r.Position.Sequence, shell.Quote(r.Unit)
+	targets := m.targets.LastingOf(r.Unit)
+	sequence := r.Position.Sequence
+	unit := shell.Quote(r.Unit)
 	if len(targets) == 0 {
 		return ""
 	}

@@ -17,12 +17,15 @@ func (m *Machine) enterPhase(phase levels.Phase, reason string) {
 		return
 	}
 	m.endWait()
-	run.Phase, run.Reason = phase, reason
+	run.Phase = phase
+	run.Reason = reason
 	switch {
 	case !isWaiting(phase):
 	case len(run.Waits) == maxWaits:
 		last := &run.Waits[maxWaits-1]
-		last.Phase, last.Reason, last.Until = phase, reason, 0
+		last.Phase = phase
+		last.Reason = reason
+		last.Until = 0
 	default:
 		run.Waits = append(run.Waits, levels.Wait{Phase: phase, Reason: reason, Since: m.now})
 	}

@@ -17,9 +17,11 @@ func (m *Machine) roleChanged(ev RoleChanged) {
 		return
 	}
 	before := m.desiredRole()
-	m.state.RoleReceived, m.state.ElectionRole = true, ev
+	m.state.RoleReceived = true
+	m.state.ElectionRole = ev
 	m.state.MasterKnown = ev.hasRole()
-	m.state.Master, m.state.Vice = ev.Master, ev.Vice
+	m.state.Master = ev.Master
+	m.state.Vice = ev.Vice
 	m.state.Term = max(m.state.Term, ev.Term)
 	switch {
 	case ev.hasRole():
@@ -45,7 +47,10 @@ func (m *Machine) roleChanged(ev RoleChanged) {
 
 // forgetTerms drops the terms of a former cluster, which say nothing about those of the next one.
 func (m *Machine) forgetTerms() {
-	m.state.Term, m.state.RetainedTerm, m.state.ReadyMaster.Term, m.state.MasterProgress = 0, 0, 0, MasterProgress{}
+	m.state.Term = 0
+	m.state.RetainedTerm = 0
+	m.state.ReadyMaster.Term = 0
+	m.state.MasterProgress = MasterProgress{}
 	for i := range m.state.Followers {
 		m.state.Followers[i].Reconnect.Term = 0
 	}
@@ -76,7 +81,8 @@ func (m *Machine) isConsistentRole(ev RoleChanged) bool {
 // roleReleased applies the response to ReleaseRole. After an error, an operation fails and the node promotes again, unless
 // it is a shutdown that must continue. Without an operation, the node waits for a blocked release and ignores any other error.
 func (m *Machine) roleReleased(ev RoleReleased) {
-	release, op := m.state.Release, m.state.Operation
+	release := m.state.Release
+	op := m.state.Operation
 	if release == nil {
 		return
 	}

@@ -12,7 +12,8 @@ import (
 
 // stages returns the stages of one level. Only this file knows which targets belong to which level.
 func (m *Machine) stages(run *RunState, index int) []Stage {
-	level, last := run.LevelRange.At(index), index == run.LevelRange.Len()-1
+	level := run.LevelRange.At(index)
+	last := index == run.LevelRange.Len()-1
 	stages := append(m.preInvokeStages(run, index), Stage{Kind: StageInvoke})
 	switch run.Sequence {
 	case levels.Init, levels.Promote:
@@ -168,9 +169,11 @@ func (m *Machine) shutStages(run *RunState, index int) []Stage {
 
 // stopIndex returns the index of the level at which demoteStages stops a target of the old role, or shutStages one of all roles.
 func (r *RunState) stopIndex(target levels.Target) (index int, isStopped bool) {
-	started, isStopped := r.RoleLevelRange, r.Sequence == levels.Demote && target.Group == r.From.String()
+	started := r.RoleLevelRange
+	isStopped = r.Sequence == levels.Demote && target.Group == r.From.String()
 	if r.Sequence == levels.Shut {
-		started, isStopped = r.InitLevelRange, layout.IsOfAllRoles(target)
+		started = r.InitLevelRange
+		isStopped = layout.IsOfAllRoles(target)
 	}
 	switch at, inside := started.Index(target.Level); {
 	case target.Plain:

@@ -36,8 +36,10 @@ const emptiedTargetTask levels.TaskID = 1<<31 - 2
 
 // stopTarget stops a target if it may be active.
 func (m *Machine) stopTarget(stage Stage) {
-	run, target := m.state.Run, stage.Target
-	mayBeActive, started := m.mayBeActive(target), m.startedTargets[target]
+	run := m.state.Run
+	target := stage.Target
+	mayBeActive := m.mayBeActive(target)
+	started := m.startedTargets[target]
 	m.forgetTarget(target)
 	m.stopFormer(target)
 	switch {

@@ -35,7 +35,8 @@ func (m *Machine) stopMembers(target levels.Target, task Task) {
 	if len(units) == 0 {
 		units = m.targets.Members[target]
 	}
-	task.Stop, task.Since = true, m.now
+	task.Stop = true
+	task.Since = m.now
 	id := m.openTask(task)
 	m.assignUnits(units, id, target, true)
 	task.ID = id
@@ -147,7 +148,8 @@ func (m *Machine) finishMember(id levels.TaskID, member levels.Member) (i int, f
 		return i, false
 	default:
 		m.setBusy(i, false)
-		if m.reportFailure(i, member.FailureReason()); member.StoppedNeed != "" { // it was not tried
+		m.reportFailure(i, member.FailureReason())
+		if member.StoppedNeed != "" { // it was not tried
 			m.units.ClearFailedStart(member.Unit)
 		}
 		failedNow = true

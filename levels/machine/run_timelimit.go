@@ -26,7 +26,8 @@ func (m *Machine) hasHadItsTime(unit string, since levels.Instant) bool {
 
 // followUntimed gives a deadline to the members of the task that would otherwise be awaited forever, and takes it back if that changes.
 func (m *Machine) followUntimed(ev TaskProgressed) {
-	run, task := m.state.Run, m.findTask(ev.Task)
+	run := m.state.Run
+	task := m.findTask(ev.Task)
 	since := task.Since // the list of tasks may change below
 	if task.Deadline != 0 {
 		task.Deadline = max(task.Deadline, m.now.Add(secondAttemptLimit))
@@ -44,15 +45,18 @@ func (m *Machine) followUntimed(ev TaskProgressed) {
 		switch p := &run.Participants[i]; {
 		case !p.Busy || p.Task != ev.Task || p.Deadline != 0 && !p.IsOverdue:
 		case !isStalled && !isOverdue(p.Name) && !m.isOutOfTime(p, ev):
-			p.Deadline, p.IsOverdue = 0, false
+			p.Deadline = 0
+			p.IsOverdue = false
 		case isStalled && !isOverdue(p.Name) && run.Phase == levels.PhaseCancelling && p.Outcome == levels.OutcomeRunning: // it may not have saved yet
 			m.finishParticipant(i, levels.OutcomePassed, levels.ReasonCanceled)
 			m.reassign(i, 0)
 		case p.IsOverdue:
 		case isStalled && !isOverdue(p.Name):
-			p.Deadline, p.IsOverdue = m.now.Add(secondAttemptLimit), true
+			p.Deadline = m.now.Add(secondAttemptLimit)
+			p.IsOverdue = true
 		default:
-			p.Deadline, p.IsOverdue = m.now, true
+			p.Deadline = m.now
+			p.IsOverdue = true
 		}
 	}
 }

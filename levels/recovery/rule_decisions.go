@@ -145,7 +145,8 @@ func (n *Facts) whyRoleStays(f *Fault, ofPeers Move) Move {
 
 func (n *Facts) restartDecisions() (decisions []levels.Decision) {
 	for _, f := range slices.Concat(n.faults, n.idle) {
-		when, attempt := n.restartDue(f), f.course.attempts
+		when := n.restartDue(f)
+		attempt := f.course.attempts
 		if when.at != never {
 			attempt = f.course.attemptsInARow(f.Kind, n.now) + 1
 		} else if f.isSyncing {

@@ -161,7 +161,8 @@ func (n *Facts) movesTo(peer *peerFacts, faults []*Fault) []Move {
 // weighMove adds the waits of a move to a peer that looks healthier. It waits if the peer's checks have no result yet, or if the peer has
 // failed as master, because the role might otherwise come straight back.
 func (n *Facts) weighMove(move *Move, peer *peerFacts, assumed, own levels.Handicap) {
-	standing, f := &peer.Standing, move.Cause
+	standing := &peer.Standing
+	f := move.Cause
 	remembered := standing.Handicap.Plus(max(assumed, standing.Lacked))
 	move.expected = remembered.Plus(standing.Doubted)
 	if f.IsOfMaster() && peer.hasFailedWith(f) {

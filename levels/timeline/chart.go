@@ -113,8 +113,13 @@ func NewChart(t Transition, notes []string) Chart {
 // sanitizeChart removes control characters and line ends from texts that other nodes and services wrote.
 func sanitizeChart(c Chart) Chart {
 	c.title = oneLine(c.title)
-	c.about, c.failures, c.notes = lists.Map(c.about, oneLine), lists.Map(c.failures, oneLine), lists.Map(c.notes, oneLine)
-	sanitize := func(r *row) { r.label, r.title = oneLine(r.label), clean(r.title) }
+	c.about = lists.Map(c.about, oneLine)
+	c.failures = lists.Map(c.failures, oneLine)
+	c.notes = lists.Map(c.notes, oneLine)
+	sanitize := func(r *row) {
+		r.label = oneLine(r.label)
+		r.title = clean(r.title)
+	}
 	for i := range c.lanes {
 		c.lanes[i].node = oneLine(c.lanes[i].node)
 		for j := range c.lanes[i].runs {
@@ -239,7 +244,9 @@ func participantRow(since func(time.Time) time.Duration, run Run, p levels.Parti
 	took := max(0, ended.Sub(p.Started))
 	r := row{begin: since(run.At(p.Started)), end: since(run.At(ended)), style: barStyle(p), label: p.Name}
 	if p.Started == 0 {
-		r.begin, r.end, took = since(run.end()), since(run.end()), 0
+		r.begin = since(run.end())
+		r.end = since(run.end())
+		took = 0
 	}
 	if p.Stop {
 		r.label += " stop"

@@ -40,7 +40,8 @@ func FindLoss(t Transition, log []levels.LogEntry) *Loss {
 // addLoss puts the lost master first, with a bar from its last message to the election.
 func addLoss(c *Chart, t Transition) {
 	loss := t.Loss
-	node, silence := string(loss.Node), loss.ElectedAt.Sub(loss.At)
+	node := string(loss.Node)
+	silence := loss.ElectedAt.Sub(loss.At)
 	text := node + " was lost"
 	if !loss.ServedAt.IsZero() {
 		text += "; the gap in the service was " + spanText(loss.ServedAt.Sub(loss.At))

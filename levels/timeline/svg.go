@@ -183,7 +183,8 @@ func (d *drawing) run(s runBlock) {
 	bottom := top + stripHeight + rowHeight*float64(len(s.rows)) + 2
 	edge := 0.0
 	for i, col := range s.columns {
-		left, right := d.x(col.begin), d.x(col.end)
+		left := d.x(col.begin)
+		right := d.x(col.end)
 		right = max(right, left+1)
 		fmt.Fprintf(&d.back, `<rect class="column%d" x="%s" y="%s" width="%s" height="%s"><title>%s</title></rect>`+"\n",
 			i%2, px(left), px(top), px(right-left), px(bottom-top), html.EscapeString(col.title))
@@ -210,10 +211,12 @@ func (d *drawing) row(r row) {
 	if r.gutter != "" {
 		d.text(class, margin, base, fontSize, fit(r.gutter, fontSize, plotLeft-margin-8))
 	}
-	left, right := d.x(r.begin), d.x(max(r.end, r.begin))
+	left := d.x(r.begin)
+	right := d.x(max(r.end, r.begin))
 	right = max(right, left+minBarWidth)
 	if right > plotRight {
-		left, right = plotRight-minBarWidth, plotRight
+		left = plotRight - minBarWidth
+		right = plotRight
 	}
 	d.bar(r.style, left, right, d.y+(rowHeight-barHeight)/2, r.title)
 	d.label(r, left, right, base)
@@ -224,12 +227,15 @@ func (d *drawing) row(r row) {
 // space. The label of a run is written on its bar if it fits.
 func (d *drawing) label(r row, left, right, base float64) {
 	const space = 6.0
-	text, class := r.markedLabel(), "label"
+	text := r.markedLabel()
+	class := "label"
 	if r.style == BarFailed || r.style == BarFailedRun {
 		class = "bad"
 	}
 	need := width(text, fontSize)
-	after, before, inside := plotRight-right-space, left-plotLeft-space, right-left-2*space
+	after := plotRight - right - space
+	before := left - plotLeft - space
+	inside := right - left - 2*space
 	best := max(after, before, inside)
 	isRun := r.style == BarRun || r.style == BarFailedRun
 	switch {

@@ -45,7 +45,8 @@ func fit(text string, size, room float64) string {
 	const least = 3
 	room -= width("…", size)
 	kept := 0
-	sum, count := 0.0, 0
+	sum := 0.0
+	count := 0
 	for at, r := range text {
 		sum += float64(runeWidth(r)) * size / 100
 		if sum > room && count >= least {

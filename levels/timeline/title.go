@@ -41,9 +41,11 @@ func (t Transition) Cause() string {
 
 // Terms returns the lowest and the highest term of the runs.
 func (t Transition) Terms() (first, last levels.Term) {
-	first, last = t.Runs[0].Term, t.Runs[0].Term
+	first = t.Runs[0].Term
+	last = t.Runs[0].Term
 	for _, run := range t.Runs {
-		first, last = min(first, run.Term), max(last, run.Term)
+		first = min(first, run.Term)
+		last = max(last, run.Term)
 	}
 
 	return first, last
@@ -153,16 +155,19 @@ func names(nodes []levels.NodeID) string {
 // compareNames compares numbers within names by value, so that n2 sorts before n10.
 func compareNames(a, b string) int {
 	for a != "" && b != "" {
-		headA, headB := leadingChunk(a), leadingChunk(b)
+		headA := leadingChunk(a)
+		headB := leadingChunk(b)
 		order := cmp.Compare(headA, headB)
 		if digit(a[0]) && digit(b[0]) {
-			x, y := strings.TrimLeft(headA, "0"), strings.TrimLeft(headB, "0")
+			x := strings.TrimLeft(headA, "0")
+			y := strings.TrimLeft(headB, "0")
 			order = cmp.Or(cmp.Compare(len(x), len(y)), cmp.Compare(x, y), order)
 		}
 		if order != 0 {
 			return order
 		}
-		a, b = a[len(headA):], b[len(headB):]
+		a = a[len(headA):]
+		b = b[len(headB):]
 	}
 
 	return cmp.Compare(len(a), len(b))

@@ -71,7 +71,8 @@ const (
 
 // DefaultTimes derives all intervals and limits from the lease.
 func (c Config) DefaultTimes() Config {
-	c.RenewEvery, c.CeaseAfter = c.Lease/8, c.Lease*6/10
+	c.RenewEvery = c.Lease / 8
+	c.CeaseAfter = c.Lease * 6 / 10
 	c.AnsweredEvery = AnsweredInterval(c.RenewEvery, c.CeaseAfter)
 	c.KillMargin = min(max(c.Lease/10, 50*time.Millisecond), c.Lease/5)
 	c.Stagger = max(c.Lease/16, 15*time.Millisecond)

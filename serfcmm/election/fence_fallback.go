@@ -72,7 +72,8 @@ func (m *Machine) limitFallback() {
 	if !m.isOwnQuorum() {
 		cutsAt = m.now.Add(2 * m.config.promiseLength(window))
 	}
-	m.fallback.cutsAt, m.fallback.until = cutsAt, cutsAt.Add(m.config.masterLease(window))
+	m.fallback.cutsAt = cutsAt
+	m.fallback.until = cutsAt.Add(m.config.masterLease(window))
 	m.maintainFallback()
 }
 

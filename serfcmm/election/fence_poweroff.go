@@ -99,7 +99,9 @@ func (m *Machine) followPort(port PortState) {
 
 // resetAttempts forgets the failures and delays of earlier attempts, because the master has renewed.
 func (m *Machine) resetAttempts() {
-	m.powerOff.attemptAt, m.powerOff.failedAttempts, m.powerOff.hasListened = 0, 0, false
+	m.powerOff.attemptAt = 0
+	m.powerOff.failedAttempts = 0
+	m.powerOff.hasListened = false
 	if m.powerOff.port != PortPending { // else the renewal may have come over another network
 		m.powerOff.listeningEnd = 0
 	}
@@ -249,7 +251,8 @@ func (m *Machine) maintainPowerOff() {
 	switch at := max(t.at, m.powerOff.attemptAt); {
 	case m.isAttempting() || m.now < at:
 	case m.now.Sub(at) > m.config.Lease/4 && !m.powerOff.hasListened: // after a stall of this node, messages may be waiting in its socket
-		m.powerOff.hasListened, m.powerOff.attemptAt = true, m.now.Add(m.config.Lease/2)
+		m.powerOff.hasListened = true
+		m.powerOff.attemptAt = m.now.Add(m.config.Lease / 2)
 	case !m.proveDisk():
 		m.powerOff.attemptAt = m.now
 	default:
@@ -283,7 +286,8 @@ func (m *Machine) endAttempt(ev AttemptEnded) {
 		return
 	}
 	if t.voter == m.otherVoter() && m.mayInherit() {
-		m.powerOff.poweredOff, m.powerOff.takeoverTerm = t.voter.Node, 0
+		m.powerOff.poweredOff = t.voter.Node
+		m.powerOff.takeoverTerm = 0
 		m.inherit(t.voter, EvidencePowerOff, leap{})
 	} else {
 		m.retire(t.voter, m.state.Record.Term, EvidencePowerOff)
@@ -294,14 +298,16 @@ func (m *Machine) endAttempt(ev AttemptEnded) {
 }
 
 func (m *Machine) noteFailedAttempt(failed Attempt) {
-	if m.powerOff.attemptAt = m.now.Add(retryDelay); failed.OnlyIfOff {
+	m.powerOff.attemptAt = m.now.Add(retryDelay)
+	if failed.OnlyIfOff {
 		if m.mayTakeOver() && m.servesAsWell() && !failed.IsQuestion { // the right may end before the delay
 			m.powerOff.attemptAt = min(m.powerOff.attemptAt, max(m.now, m.sparedUntil()))
 		}
 
 		return
 	}
-	if m.powerOff.failedAttempts++; m.hasRight() && !m.isMaster() {
+	m.powerOff.failedAttempts++
+	if m.hasRight() && !m.isMaster() {
 		m.powerOff.attemptAt = m.now.Add(m.config.Lease / 2)
 	}
 	m.note(TopicFencing, "the power-off of %s is not confirmed in time", failed.Node)

@@ -62,7 +62,8 @@ func (m *Machine) noteResignation(message Message, sender *peer) {
 	if message.Serial != sender.serial || !message.tellsOfResignation() {
 		return
 	}
-	sender.resignation, sender.resignedIn = message.Resignation, message.Round
+	sender.resignation = message.Resignation
+	sender.resignedIn = message.Round
 	switch resignation := m.resignationOf(message.From); {
 	case m.knowsMaster():
 	case resignation == ResignsUnsaved:

@@ -110,7 +110,8 @@ func (m *Machine) remember(next retirement) {
 
 // retireMastership ends the waits for the master of a term. This node's messages pass that on. Rule 22.
 func (m *Machine) retireMastership(term Term, why string) {
-	m.retirements.retiredTerm, m.stoppingUntil = max(m.retirements.retiredTerm, term), min(m.stoppingUntil, m.now)
+	m.retirements.retiredTerm = max(m.retirements.retiredTerm, term)
+	m.stoppingUntil = min(m.stoppingUntil, m.now)
 	m.endPause(why)
 }
 
@@ -151,7 +152,8 @@ func (m *Machine) noteReplacement(message *Message, sender *peer) {
 // refute drops what a renewal has proven wrong or outdated.
 func (m *Machine) refute(renewal Message) {
 	isWrong := func(r retirement) bool { return r.voter.is(renewal.sender()) && r.term >= renewal.Term }
-	if m.retirements.retiredTerm = 0; slices.ContainsFunc(m.retirements.retired, isWrong) {
+	m.retirements.retiredTerm = 0
+	if slices.ContainsFunc(m.retirements.retired, isWrong) {
 		m.retirements.retired = slices.DeleteFunc(slices.Clone(m.retirements.retired), isWrong)
 	}
 }

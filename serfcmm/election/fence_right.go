@@ -110,7 +110,8 @@ func (m *Machine) SuccessorChange() (_ Successor, isDue bool) {
 
 // maintainRight decides whom the value should name, and what the next renewal does with the right.
 func (m *Machine) maintainRight() {
-	named, g := m.clauses().Successor, &m.rightGrant
+	named := m.clauses().Successor
+	g := &m.rightGrant
 	if m.config.FenceWindow == 0 && named == (Successor{}) {
 		*g = rightGrant{}
 
@@ -133,18 +134,22 @@ func (m *Machine) maintainRight() {
 	awaitsValue := g.isKept && g.unconfirmedSince != 0 && m.mayHaveRight()
 	isKept := (isNamed || awaitsValue) && !g.isReplacing && !isLate
 	isExtended := isKept && isNamed && m.mayExtendRight(named)
-	hasChanged, hasBegun := isKept != g.isKept && m.mayHaveRight(), isExtended && !g.isExtended
+	hasChanged := isKept != g.isKept && m.mayHaveRight()
+	hasBegun := isExtended && !g.isExtended
 	if hasChanged || hasBegun {
 		m.renewNow()
 	}
-	g.isKept, g.isExtended = isKept, isExtended
+	g.isKept = isKept
+	g.isExtended = isExtended
 	m.selectSuccessor(allowed, named)
 }
 
 // selectSuccessor sets the wanted successor, and tells the owner when it may be written.
 func (m *Machine) selectSuccessor(allowed, named Successor) {
-	g, patience := &m.rightGrant, minViceLeases*m.config.Lease
-	wanted, survivesSuccessor := Successor{}, m.isOwnQuorum() || m.hasFallback()
+	g := &m.rightGrant
+	patience := minViceLeases * m.config.Lease
+	wanted := Successor{}
+	survivesSuccessor := m.isOwnQuorum() || m.hasFallback()
 	switch {
 	case allowed.Node != "" && m.isReadySuccessor(allowed.Node) && survivesSuccessor:
 		wanted = allowed
@@ -161,7 +166,8 @@ func (m *Machine) selectSuccessor(allowed, named Successor) {
 	default:
 		m.note(TopicFencing, "%s becomes the successor: it may power off this node and take over", wanted.Node)
 	}
-	g.wanted, g.isChangeLogged = wanted, isDue
+	g.wanted = wanted
+	g.isChangeLogged = isDue
 }
 
 // allowedSuccessor returns the other voter, unless something forbids it to fence. An unreachable voter stays allowed. Otherwise the first
@@ -200,15 +206,18 @@ func (m *Machine) mayExtendRight(s Successor) bool {
 // grantRight completes a renewal.
 func (m *Machine) grantRight(renewal *Message) {
 	g := &m.rightGrant
-	renewal.Window, renewal.Extends = 0, 0
+	renewal.Window = 0
+	renewal.Extends = 0
 	if !g.isKept || g.isReplacing {
 		return
 	}
 	s := m.successor()
-	renewal.Window, g.keptRound = s.Window, renewal.Round
+	renewal.Window = s.Window
+	g.keptRound = renewal.Round
 	if renewal.To == s.Node && m.mayExtendRight(s) && m.allowedSuccessor() == s {
 		p := m.peers[s.Node]
-		renewal.Extends, g.until = p.serial, max(g.until, p.newestAt.Add(m.config.promiseLength(s.Window)))
+		renewal.Extends = p.serial
+		g.until = max(g.until, p.newestAt.Add(m.config.promiseLength(s.Window)))
 	}
 }
 

@@ -40,9 +40,12 @@ const (
 // successionObstacle returns what forbids the right, as far as this node knows. It is one of the two.
 func (m *Machine) successionObstacle(master, successor NodeID) obstacle {
 	node, _ := m.config.node(successor)
-	readiness, isLeaving, p := m.readiness, m.leaving, m.peers[successor]
+	readiness := m.readiness
+	isLeaving := m.leaving
+	p := m.peers[successor]
 	if p != nil {
-		readiness, isLeaving = p.readiness, p.leaving
+		readiness = p.readiness
+		isLeaving = p.leaving
 	}
 	switch {
 	case m.config.FenceWindow == 0:
@@ -152,7 +155,8 @@ func (m *Machine) successionText(master, successor NodeID) string {
 	if m.Twin() != "" {
 		return m.vacancyObstacle(successor)
 	}
-	isMaster, state := master == m.config.Self, m.rightState()
+	isMaster := master == m.config.Self
+	state := m.rightState()
 	if isMaster {
 		state = m.reportedRight()
 	}
@@ -202,7 +206,8 @@ func (m *Machine) missingRightText(master, successor NodeID) string {
 
 // takeoverText explains what this node does about a master that is silent or stuck, or is empty.
 func (m *Machine) takeoverText() string {
-	s, t := m.Succession(), m.target()
+	s := m.Succession()
+	t := m.target()
 	switch isFencing := m.isFencing(); {
 	case isFencing && m.powerOff.failedAttempts > 0:
 		return fmt.Sprintf(advice.PowerOffUnconfirmed, t.voter.Node)

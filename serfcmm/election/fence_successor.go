@@ -64,16 +64,19 @@ func (m *Machine) rightState() RightState {
 func (m *Machine) followRight(renewal Message) {
 	m.cancelAttempt("the master has renewed its lease")
 	m.resetAttempts()
-	r, hadRight := &m.right, m.hasRight()
+	r := &m.right
+	hadRight := m.hasRight()
 	switch {
 	case renewal.Window == 0:
 		m.endRight("the master has withdrawn it")
 	case r.answer != 0 && renewal.Extends >= r.answer && renewal.Extends <= m.serial: // a higher one is from another process
 		until := r.answeredAt.Add(m.config.masterLease(renewal.Window))
-		r.Lease, r.answer = Lease{Term: renewal.Term, From: r.answeredAt, Until: max(r.Until, until)}, 0
+		r.Lease = Lease{Term: renewal.Term, From: r.answeredAt, Until: max(r.Until, until)}
+		r.answer = 0
 	}
 	if r.answer == 0 || renewal.Extends == 0 {
-		r.answer, r.answeredAt = m.serial+1, m.now
+		r.answer = m.serial + 1
+		r.answeredAt = m.now
 	}
 	if !m.hasRight() {
 		r.Lease = Lease{}

@@ -53,7 +53,8 @@ func (m *Machine) startSave() *State {
 	m.dirty = false
 	m.countSave()
 	next := m.withDraft()
-	m.writing, m.writingSince = new(next.clone()), m.now
+	m.writing = new(next.clone())
+	m.writingSince = m.now
 
 	return &next
 }
@@ -63,8 +64,12 @@ func (m *Machine) persisted() {
 	if m.writing == nil {
 		return
 	}
-	m.saved, m.writing, m.isFailing, m.saveTime = *m.writing, nil, false, m.now.Sub(m.writingSince)
-	m.isRecordInDoubt, m.provenUntil = false, m.now.Add(m.config.Lease/2)
+	m.saved = *m.writing
+	m.writing = nil
+	m.isFailing = false
+	m.saveTime = m.now.Sub(m.writingSince)
+	m.isRecordInDoubt = false
+	m.provenUntil = m.now.Add(m.config.Lease / 2)
 	m.held = slices.DeleteFunc(m.held, func(message Message) bool {
 		if message.grantsVote() && m.isElectionOver(message) {
 			return true
@@ -110,7 +115,10 @@ func (m *Machine) persistFailed() {
 	if m.writing != nil {
 		m.saved.keepCommonPromise(m.writing)
 		m.isRecordInDoubt = m.mayHaveSavedOtherVoters()
-		m.writing, m.held, m.isFailing, m.saveAt = nil, nil, true, m.now.Add(m.probeEvery())
+		m.writing = nil
+		m.held = nil
+		m.isFailing = true
+		m.saveAt = m.now.Add(m.probeEvery())
 	}
 	if m.mayLeadUnsaved() { // a failed disk must not stop the last node
 		m.countOwnVote()
@@ -132,7 +140,8 @@ func (s *State) keepCommonPromise(other *State) {
 	if !s.hasSamePromise(other) {
 		s.Promised = Identity{}
 	}
-	s.PromiseLength, s.ViceBound = min(s.PromiseLength, other.PromiseLength), min(s.ViceBound, other.ViceBound)
+	s.PromiseLength = min(s.PromiseLength, other.PromiseLength)
+	s.ViceBound = min(s.ViceBound, other.ViceBound)
 }
 
 func (s *State) isSameVoter(other *State) bool {
@@ -156,7 +165,8 @@ func (m *Machine) savedViceBound() time.Duration {
 
 // isVoteSaved reports whether a restart would keep this node's identity, its term and its vote.
 func (m *Machine) isVoteSaved() bool {
-	d, s := &m.saved, &m.state
+	d := &m.saved
+	s := &m.state
 	hasVote := d.Term == s.Term && d.Vote == s.Vote // else it could vote twice in a term
 
 	return d.isSameVoter(s) && hasVote && (len(d.Record.Voters) > 0) == m.hasRecord()

@@ -27,7 +27,9 @@ func (c Config) promiseLength(lease time.Duration) time.Duration {
 
 // driftMargin returns drift thousandths of the lease, rounded up.
 func driftMargin(lease time.Duration, drift int) time.Duration {
-	whole, rest, part := int64(lease)/permille, int64(lease)%permille, int64(drift)
+	whole := int64(lease) / permille
+	rest := int64(lease) % permille
+	part := int64(drift)
 
 	return time.Duration(whole*part + (rest*part+permille-1)/permille)
 }

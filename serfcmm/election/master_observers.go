@@ -58,17 +58,22 @@ func (m *Machine) selectObservers() func(Node) bool {
 	cycle := m.config.Lease / observerRounds
 	tells := m.updatePending && m.now >= m.updateAt
 	if tells || m.now >= m.cycleEnd {
-		m.cycleEnd, m.renewedObservers, m.updateSentAt = m.now.Add(cycle), 0, 0
+		m.cycleEnd = m.now.Add(cycle)
+		m.renewedObservers = 0
+		m.updateSentAt = 0
 	}
 	passed := min(m.now.Sub(m.cycleEnd-Instant(cycle))+m.config.AnsweredEvery, cycle)
 	upTo := min(all, max(m.renewedObservers+maxObserversPerRenewal, int(int64(all)*int64(passed)/int64(cycle))))
 	if tells {
-		upTo, m.updatePending = all, false
+		upTo = all
+		m.updatePending = false
 	}
 	if tells {
-		m.updateSentAt, m.updateAt = m.now, m.now.Add(min(time.Duration(all)*observerInterval, m.config.RenewEvery))
+		m.updateSentAt = m.now
+		m.updateAt = m.now.Add(min(time.Duration(all)*observerInterval, m.config.RenewEvery))
 	}
-	from, at := m.renewedObservers, -1
+	from := m.renewedObservers
+	at := -1
 	m.renewedObservers = upTo
 
 	return func(node Node) bool {

@@ -12,7 +12,9 @@ func (m *Machine) setServing(serving bool) {
 	}
 	m.serving = false
 	if m.restoring {
-		m.restoring, m.probeAt, m.freeSince = false, m.now, m.now // the others may have waited for this, and go first
+		m.restoring = false
+		m.probeAt = m.now
+		m.freeSince = m.now // the others may have waited for this, and go first
 		m.reason = "the services of the old mastership have stopped"
 	}
 	if m.ceasing { // the demote has ended, or promote had not begun
@@ -34,7 +36,8 @@ func (m *Machine) release(ev ReleaseRequested) error {
 		return nil
 	}
 	if to == "" && ev.LetsGo {
-		m.lettingGoUntil, to = m.now.Add(lettingGoLeases*m.config.Lease), m.vice
+		m.lettingGoUntil = m.now.Add(lettingGoLeases * m.config.Lease)
+		to = m.vice
 	} else if to == "" {
 		if m.now.Sub(m.since) > m.config.FlapWindow {
 			m.failures = 0 // this mastership was stable
@@ -94,13 +97,15 @@ func (m *Machine) HasCandidate() bool {
 
 // releaseTerm ends a mastership whose services have stopped, and ends the promises of its voters.
 func (m *Machine) releaseTerm(to NodeID, why string) {
-	term, to := m.lease.Term, m.promotableTarget(to)
+	term := m.lease.Term
+	to = m.promotableTarget(to)
 	m.endMastership(TopicReleased, "has ended", why)
 	m.yieldTo(to)
 	m.handoverTarget = to
 	if to != "" {
 		m.waitUntil = m.now.Add(m.config.Lease) // the successor is elected first
-		m.handoverRepeatsLeft, m.nextHandoverRepeat = handoverRepeats, m.now.Add(m.config.RenewEvery)
+		m.handoverRepeatsLeft = handoverRepeats
+		m.nextHandoverRepeat = m.now.Add(m.config.RenewEvery)
 		m.delayProbes()
 	}
 	m.sendRelease(term, to, anyNode)
@@ -114,7 +119,8 @@ func (m *Machine) repeatHandover() {
 	if m.handoverRepeatsLeft == 0 || m.now < m.nextHandoverRepeat {
 		return
 	}
-	m.handoverRepeatsLeft, m.nextHandoverRepeat = m.handoverRepeatsLeft-1, m.now.Add(m.config.RenewEvery)
+	m.handoverRepeatsLeft = m.handoverRepeatsLeft - 1
+	m.nextHandoverRepeat = m.now.Add(m.config.RenewEvery)
 	if m.state.Record.Term > m.released {
 		m.handoverRepeatsLeft = 0
 
@@ -145,7 +151,8 @@ func (m *Machine) endMastership(topic Topic, how, why string) {
 	} else {
 		m.note(topic, "the mastership of term %d %s: %s", m.lease.Term, how, why)
 	}
-	m.released, m.askedAfter = m.lease.Term, m.round
+	m.released = m.lease.Term
+	m.askedAfter = m.round
 	m.vacancy.endMastership(m.now)
 	m.limitFallback()
 	m.master = master{}

@@ -32,7 +32,8 @@ func (c Config) schedule() schedule {
 
 // schedule returns the schedule for the current lease.
 func (m *Machine) schedule() schedule {
-	now, before := m.config.schedule(), m.transition.before
+	now := m.config.schedule()
+	before := m.transition.before
 	if before == (schedule{}) {
 		return now
 	}
@@ -65,7 +66,8 @@ func (m *Machine) changeTiming(next Config) {
 		return
 	}
 	m.abandonBallot("the timing settings have changed") // its votes are promises for the old lease
-	m.probeAt, m.waitUntil = m.now, min(m.waitUntil, m.now.Add(next.Lease))
+	m.probeAt = m.now
+	m.waitUntil = min(m.waitUntil, m.now.Add(next.Lease))
 	if m.isMaster() {
 		m.transition = transition{before: m.schedule(), changedAt: m.now}
 		m.viceGrant.boundUntil = m.viceGrant.freeAt

@@ -84,7 +84,8 @@ func (m *Machine) inheritVice() {
 	p := m.peers[m.formerVice]
 	runsServices := p != nil && p.takesRoleAs(node) && p.readiness.Up
 	if runsServices && m.alive(m.formerVice, minViceLeases*m.config.Lease) {
-		m.vice, m.viceSince = m.formerVice, m.now
+		m.vice = m.formerVice
+		m.viceSince = m.now
 	}
 }
 
@@ -128,7 +129,10 @@ func (m *Machine) updateVice() {
 	}
 	m.judgeVice()
 	if vice := m.selectVice(); vice != m.vice {
-		m.vice, m.formerVice, m.viceSince, m.fitterSince = vice, vice, m.now, 0
+		m.vice = vice
+		m.formerVice = vice
+		m.viceSince = m.now
+		m.fitterSince = 0
 		m.sendUpdate()
 	}
 }

@@ -63,7 +63,8 @@ func (m *Machine) extendViceLease(message Message) {
 		l.answer = 0
 	}
 	if l.answer == 0 || message.Received == 0 {
-		l.answer, l.answeredAt = m.serial+1, m.now
+		l.answer = m.serial + 1
+		l.answeredAt = m.now
 	}
 }
 
@@ -73,7 +74,8 @@ func (m *Machine) awaitOldVice() {
 	freeAt := m.now.Add(m.config.promiseLength(viceLength(m.state.ViceBound)))
 	m.viceGrant = viceGrant{freeAt: freeAt, isOwn: m.viceLease.Valid(m.now), boundSince: m.now, boundUntil: freeAt}
 	if m.config.ViceFallback && m.viceGrant.isOwn {
-		m.viceGrant.holder, m.viceLease = m.config.Self, viceLease{Lease: m.viceLease.Lease}
+		m.viceGrant.holder = m.config.Self
+		m.viceLease = viceLease{Lease: m.viceLease.Lease}
 
 		return
 	}
@@ -99,7 +101,8 @@ func (m *Machine) grantViceLease(message *Message) {
 		return
 	}
 	message.Received = m.peers[m.vice].serial
-	g.holder, g.freeAt = m.vice, max(g.freeAt, m.now.Add(m.config.promiseLength(viceLength(message.Lease))))
+	g.holder = m.vice
+	g.freeAt = max(g.freeAt, m.now.Add(m.config.promiseLength(viceLength(message.Lease))))
 }
 
 // mayOtherHoldViceLease reports whether the lease of another node may still run. Two nodes would then serve as vice.
@@ -133,7 +136,8 @@ func (m *Machine) hasSoundVice() bool {
 
 // holdViceLease extends the master's own lease of the vice if no other node can have one.
 func (m *Machine) holdViceLease() {
-	g, length := &m.viceGrant, viceLength(m.config.Lease)
+	g := &m.viceGrant
+	length := viceLength(m.config.Lease)
 	isBlocked := m.mayOtherHoldViceLease(m.config.Self) || m.ceasing || !m.isViceBoundSaved()
 	isFresh := m.viceLease.Valid(m.now) && m.now < m.viceLease.From.Add(length/8)
 	if !m.standsInForVice() || isBlocked || isFresh {
@@ -141,7 +145,8 @@ func (m *Machine) holdViceLease() {
 	}
 	until := max(m.viceLease.Until, m.now.Add(m.config.masterLease(length)))
 	m.viceLease = viceLease{Lease: Lease{Term: m.lease.Term, From: m.now, Until: until}}
-	g.holder, g.freeAt = m.config.Self, max(g.freeAt, m.now.Add(m.config.promiseLength(length)))
+	g.holder = m.config.Self
+	g.freeAt = max(g.freeAt, m.now.Add(m.config.promiseLength(length)))
 }
 
 // dropOwnViceLease precedes the loss of a mastership. A twin that has taken over may have given itself that lease too.
@@ -173,7 +178,8 @@ func (m *Machine) setViceBound(bound time.Duration) {
 		bound = 0
 	}
 	if bound = min(bound, longestLease); bound != m.state.ViceBound {
-		m.state.ViceBound, m.dirty = bound, true
+		m.state.ViceBound = bound
+		m.dirty = true
 	}
 }
 

@@ -239,9 +239,11 @@ func (m *Machine) storeRecord(message Message, master Identity) {
 	if master.Node == "" && message.Record.Term == m.state.Record.Term {
 		master = m.state.Master
 	}
-	m.state.Record, m.state.Master = Record{RecordNumber: message.Record, Voters: voters}, master
+	m.state.Record = Record{RecordNumber: message.Record, Voters: voters}
+	m.state.Master = master
 	if message.Record.Term > m.state.Term {
-		m.state.Term, m.state.Vote = message.Record.Term, master
+		m.state.Term = message.Record.Term
+		m.state.Vote = master
 	}
 	m.dirty = true
 }
@@ -270,6 +272,7 @@ func (m *Machine) nameVoter(sender Identity) {
 	i := m.state.Record.find(sender)
 	if i >= 0 && m.state.Record.Voters[i].Node != sender.Node {
 		m.state.Record = m.state.Record.clone()
-		m.state.Record.Voters[i].Node, m.dirty = sender.Node, true
+		m.state.Record.Voters[i].Node = sender.Node
+		m.dirty = true
 	}
 }

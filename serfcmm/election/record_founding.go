@@ -62,8 +62,11 @@ func (m *Machine) found(why string, term Term) {
 		RecordNumber: RecordNumber{Term: term, Version: 1},
 		Voters:       []Voter{{ID: m.state.Voter, Node: m.config.Self, Votes: 1}},
 	}
-	m.state.Term, m.state.Vote, m.state.Master = max(m.state.Term, term), Identity{}, Identity{}
-	m.freeSince, m.dirty = m.now, true
+	m.state.Term = max(m.state.Term, term)
+	m.state.Vote = Identity{}
+	m.state.Master = Identity{}
+	m.freeSince = m.now
+	m.dirty = true
 	m.eachNode(anyNode, func(id NodeID) { m.raiseViceBound(m.peers[id].viceBound) }) // no vote reports it
 	m.absence.Found()
 	m.saveMarks()
@@ -99,7 +102,10 @@ func (m *Machine) forgetCluster(voter VoterID, cluster ClusterID) error {
 func (m *Machine) becomeNewVoter(voter VoterID, cluster ClusterID, why string) {
 	m.abandonBallot(why)
 	m.state = State{Voter: voter}
-	m.promise, m.newCluster, m.released, m.held = promise{}, cluster, 0, nil
+	m.promise = promise{}
+	m.newCluster = cluster
+	m.released = 0
+	m.held = nil
 	m.forgetRegister()
 	m.forgetRetirements()
 	m.repeatReports()
@@ -117,7 +123,8 @@ func (m *Machine) hasReported(id NodeID) bool {
 // repeatReports discards the reports that were for the previous voter or node table.
 func (m *Machine) repeatReports() {
 	for _, p := range m.peers {
-		p.reportedAt, p.askedAt = 0, 0
+		p.reportedAt = 0
+		p.askedAt = 0
 	}
 	m.firstRound = m.round
 	if !m.hasRecord() {
@@ -204,7 +211,9 @@ func (l leap) term(lowest Term, position int) Term {
 
 // leapTerm returns the term in which this node founds the cluster again.
 func (m *Machine) leapTerm(l leap) Term {
-	lowest, position, candidates := m.nextTerm(), 0, 0
+	lowest := m.nextTerm()
+	position := 0
+	candidates := 0
 	for _, node := range m.config.Nodes {
 		if p := m.peers[node.ID]; p != nil {
 			lowest = max(lowest, p.term+1)

@@ -38,9 +38,12 @@ func (n RecordNumber) of(cluster ClusterID) absence.Record {
 
 // saveMarks follows each call that may change them. Nothing else writes them into the state.
 func (m *Machine) saveMarks() (hasChanged bool) {
-	replacedBy, outdatedBy := NodeID(m.absence.Marks().ReplacedBy), NodeID(m.absence.Marks().OutdatedBy)
+	replacedBy := NodeID(m.absence.Marks().ReplacedBy)
+	outdatedBy := NodeID(m.absence.Marks().OutdatedBy)
 	if hasChanged = replacedBy != m.state.ReplacedBy || outdatedBy != m.state.OutdatedBy; hasChanged {
-		m.state.ReplacedBy, m.state.OutdatedBy, m.dirty = replacedBy, outdatedBy, true
+		m.state.ReplacedBy = replacedBy
+		m.state.OutdatedBy = outdatedBy
+		m.dirty = true
 	}
 
 	return hasChanged
@@ -87,7 +90,8 @@ func (m *Machine) answerProbe(probe Message) {
 	report := Message{Kind: KindReport, Round: probe.Round, Remaining: m.masterHeardFor()}
 	takesRecord := probe.Record.Version > 0 || probe.Unproven && probe.Features >= featureResignation
 	if m.isOlder(probe) && takesRecord {
-		report.Refusal, report.Votes = RefusalRecord, m.state.Record.shares()
+		report.Refusal = RefusalRecord
+		report.Votes = m.state.Record.shares()
 	} else if m.isFailing && !m.isStopping() && m.saved.isSameVoter(&m.state) {
 		report.Refusal = RefusalUnsaved
 	}
@@ -145,7 +149,8 @@ func (m *Machine) noteRejection(ev Rejected) {
 	}
 	if !ev.HasOtherKeys && m.absence.MeetTwin(m.absentee(), answer) {
 		m.saveMarks()
-		if m.abandonBallot(m.replacedText()); m.isMaster() {
+		m.abandonBallot(m.replacedText())
+		if m.isMaster() {
 			m.loseMastership(m.replacedText())
 		}
 	}
@@ -155,7 +160,8 @@ func (m *Machine) noteRejection(ev Rejected) {
 	if m.isMaster() {
 		m.loseMastership(string(ev.By) + " has other keys, and reports that term " + termText(ev.Record.Term) + " has begun")
 	}
-	if m.abandonBallot(string(ev.By) + " rejects this node"); m.saveMarks() {
+	m.abandonBallot(string(ev.By) + " rejects this node")
+	if m.saveMarks() {
 		m.note(TopicVoters, "%s", m.rejectionText())
 	}
 }

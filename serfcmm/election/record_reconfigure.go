@@ -77,7 +77,8 @@ func (m *Machine) wishes() []wish {
 		wishes = append(wishes, w)
 	}
 	for _, node := range m.config.Nodes {
-		p, me := m.peers[node.ID], node.ID == m.config.Self
+		p := m.peers[node.ID]
+		me := node.ID == m.config.Self
 		switch {
 		case me && !m.isVoter(): // the master may need a vote to change those of the others
 			wishes = append(wishes, wish{Voter: Voter{ID: m.state.Voter, Node: node.ID}, wanted: node.Vote, answers: true})
@@ -149,7 +150,9 @@ func nextVoters(now []Voter, master VoterID, wishes []wish) []Voter {
 // wantedVotes returns one vote for each wanted voter. The master has two while the sum is even or the votes of
 // others must change.
 func wantedVotes(wishes []wish, mine int) []int {
-	goal, sum, change := make([]int, len(wishes)), 0, false
+	goal := make([]int, len(wishes))
+	sum := 0
+	change := false
 	for i, w := range wishes {
 		if w.wanted {
 			goal[i] = 1
@@ -183,7 +186,8 @@ func withVotes(wishes []wish, i, by int) []Voter {
 }
 
 func answersAreQuorum(voters []Voter, wishes []wish) bool {
-	sum, all := 0, 0
+	sum := 0
+	all := 0
 	for _, v := range voters {
 		all += v.Votes
 		if slices.ContainsFunc(wishes, func(w wish) bool { return w.ID == v.ID && w.answers }) {

@@ -132,7 +132,8 @@ func (m *Machine) checkMarks(message *Message, sender *peer) (counts bool) {
 	m.rememberMark(SeenMark{mark, message.From})
 	if message.Kind == KindRenew || message.Kind == KindPromise {
 		if !m.marking.isVouched && message.Marks.Seen.Voter == m.state.Voter {
-			m.marking.isVouched, m.dirty = true, m.dirty || m.writingSince != 0 // that counts the saves since the start
+			m.marking.isVouched = true
+			m.dirty = m.dirty || m.writingSince != 0 // that counts the saves since the start
 		}
 		m.dirty = m.dirty || m.isMarkDue(message.sender())
 	}
@@ -195,7 +196,9 @@ func (m *Machine) admitRestore(proof *Message) {
 	m.marking.finding = Restore{By: proof.From, HasLed: m.Lease().Term > proof.Record.Term}
 	if m.marking.finding.HasLed {
 		m.note(TopicVoters, "%s, and has become master without the later changes that %s has", why, proof.From)
-		m.state.Saves, m.marking.startCount, m.dirty = max(m.state.Saves, proof.Marks.Seen.Saves+1), 0, true
+		m.state.Saves = max(m.state.Saves, proof.Marks.Seen.Saves+1)
+		m.marking.startCount = 0
+		m.dirty = true
 		if m.clauses().InSync.IsSet {
 			m.loss = dataLoss{usedIn: m.lease.Term}
 		}
@@ -213,7 +216,9 @@ func (m *Machine) admitRestore(proof *Message) {
 	m.endFallback()
 	term := m.state.Term
 	m.becomeNewVoter(VoterID((uint64(m.state.Voter)+m.serial)*0x9e3779b97f4a7c15|1), m.newCluster, why)
-	m.state.Term, m.loss, m.viceLease = term, dataLoss{}, viceLease{} // with a term, it founds no second cluster
+	m.state.Term = term
+	m.loss = dataLoss{}
+	m.viceLease = viceLease{} // with a term, it founds no second cluster
 }
 
 // leaveSharedTerm ends a mastership whose term a restored voter has granted twice. The nodes that know its first master would never follow

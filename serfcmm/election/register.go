@@ -52,18 +52,26 @@ func (m *Machine) withDraft() State {
 }
 
 // write begins a change.
-func (m *Machine) write(change draft) { m.register.draft, m.dirty = change, true }
+func (m *Machine) write(change draft) {
+	m.register.draft = change
+	m.dirty = true
+}
 
 // activateDraft makes the change visible. The lease then rests on the new record alone.
 func (m *Machine) activateDraft() {
-	before, lease, changesVoters := m.state, m.lease, m.register.draft.voters != nil
-	m.state, m.register.draft = m.withDraft(), draft{}
+	before := m.state
+	lease := m.lease
+	changesVoters := m.register.draft.voters != nil
+	m.state = m.withDraft()
+	m.register.draft = draft{}
 	m.startPause(MaxPause)
 	if changesVoters {
 		m.lease = m.promisedLease()
 	}
 	if changesVoters && m.now >= m.ceaseAt() { // the answers of the new quorum are too old
-		m.state, m.lease, m.dirty = before, lease, true
+		m.state = before
+		m.lease = lease
+		m.dirty = true
 
 		return
 	}
@@ -243,11 +251,13 @@ func (m *Machine) noteStamp(message Message) {
 	switch {
 	case !m.mayAdopt(message.Stamp):
 	case message.Stamp.IsSameWrite(m.state.Value.Stamp):
-		m.state.Value.Stamp, m.dirty = message.Stamp, true
+		m.state.Value.Stamp = message.Stamp
+		m.dirty = true
 	case m.now >= m.register.fetchUntil:
 		m.fetch(message.From)
 	case message.Stamp.Compare(m.register.nextStamp) > 0:
-		m.register.nextSource, m.register.nextStamp = message.From, message.Stamp
+		m.register.nextSource = message.From
+		m.register.nextStamp = message.Stamp
 	}
 }
 
@@ -261,7 +271,9 @@ func (m *Machine) mayAdopt(stamp Stamp) bool {
 }
 
 func (m *Machine) fetch(from NodeID) {
-	m.register.fetchUntil, m.register.nextSource, m.register.nextStamp = m.now.Add(m.fetchTimeout()), "", Stamp{}
+	m.register.fetchUntil = m.now.Add(m.fetchTimeout())
+	m.register.nextSource = ""
+	m.register.nextStamp = Stamp{}
 	m.emit(FetchValue{From: from})
 }
 
@@ -279,7 +291,8 @@ func (m *Machine) fetched(ev ValueFetched) {
 		if b := m.ballot; b != nil && !b.isPreVote {
 			m.abandonBallot("another node has a newer cluster state") // a master must have its value on disk
 		}
-		m.state.Value, m.dirty = ev.Value, true
+		m.state.Value = ev.Value
+		m.dirty = true
 		m.startPause(ev.PauseLeft)
 		m.reportValue()
 		m.reportOvertaken()

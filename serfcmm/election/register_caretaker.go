@@ -35,7 +35,9 @@ func (m *Machine) mayTakeCare() bool {
 // takeCare begins the term of a caretaker. What the nodes know of masters and vices stays as it is.
 func (m *Machine) takeCare(b *ballot) {
 	m.keepGivenUp(b.term)
-	m.lease, m.since, m.isCaretaker = Lease{Term: b.term, From: b.sent}, m.now, true
+	m.lease = Lease{Term: b.term, From: b.sent}
+	m.since = m.now
+	m.isCaretaker = true
 	m.inheritRecord()
 	m.countVotesAsPromises(b)
 	m.note(TopicElected, "this node changes the cluster state in term %d, without becoming the master", b.term)

@@ -67,7 +67,8 @@ func (m *Machine) isPromotable() bool { return m.loss.acceptedUntil != 0 || m.Is
 
 // mayPromote reports whether another node is in every in-sync set.
 func (m *Machine) mayPromote(id NodeID) bool {
-	set, p := m.clauses().InSync, m.peers[id]
+	set := m.clauses().InSync
+	p := m.peers[id]
 
 	return !set.IsSet || p != nil && set.Admits(Identity{id, p.voter})
 }
@@ -168,7 +169,9 @@ func (m *Machine) lacksValue() bool {
 // acceptLoss gives this node the permission of a statement, if it needs that. It refuses a statement that would bring no master, or
 // lose data without need.
 func (m *Machine) acceptLoss(ev FencingConfirmed, gone []Identity) error {
-	isRestricted, hasVotes, paused := m.clauses().InSync.IsSet, m.hasVotes(), m.clauses().Pause.Master
+	isRestricted := m.clauses().InSync.IsSet
+	hasVotes := m.hasVotes()
+	paused := m.clauses().Pause.Master
 	hasNothingToLose := !isRestricted && len(gone) == 0 && !m.lacksValue()
 	mayElectWithoutLoss := m.IsInSync() || m.presentMember() != ""
 	switch {

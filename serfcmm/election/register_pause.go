@@ -73,7 +73,9 @@ func (m *Machine) startPause(left time.Duration) {
 	if m.IsPaused() && pause.ID == 0 {
 		m.endPause("the cluster has resumed")
 	}
-	m.state.Pause, m.pausing.masterPauseEnd, m.dirty = PauseTimer{ID: pause.ID}, 0, true
+	m.state.Pause = PauseTimer{ID: pause.ID}
+	m.pausing.masterPauseEnd = 0
+	m.dirty = true
 	if left = min(left, pause.Length, MaxPause); left <= 0 || m.isMasterRetired() {
 		return
 	}
@@ -91,7 +93,8 @@ func (c Config) outlast(d time.Duration) time.Duration {
 }
 
 func (m *Machine) setPauseEnd(end Instant) {
-	m.state.Pause, m.dirty = PauseTimer{ID: m.state.Pause.ID, End: end, Boot: m.pausing.boot, Left: end.Sub(m.now)}, true
+	m.state.Pause = PauseTimer{ID: m.state.Pause.ID, End: end, Boot: m.pausing.boot, Left: end.Sub(m.now)}
+	m.dirty = true
 }
 
 // endPause ends this node's count. The clause stays in the value until a master removes it.
@@ -99,7 +102,9 @@ func (m *Machine) endPause(why string) {
 	if !m.IsPaused() {
 		return
 	}
-	m.state.Pause, m.dirty, m.freeSince = PauseTimer{ID: m.state.Pause.ID}, true, m.now
+	m.state.Pause = PauseTimer{ID: m.state.Pause.ID}
+	m.dirty = true
+	m.freeSince = m.now
 	m.note(TopicPause, "the pause has ended: %s", why)
 }
 
@@ -272,7 +277,8 @@ func (m *Machine) waivePause() error {
 
 // pauseText explains why a pause keeps this node from electing another master.
 func (m *Machine) pauseText() string {
-	master, until := m.clauses().Pause.Master.Node, fmt.Sprintf(" for %v", m.timeLeft(m.state.Pause.End))
+	master := m.clauses().Pause.Master.Node
+	until := fmt.Sprintf(" for %v", m.timeLeft(m.state.Pause.End))
 	if m.otherVoter().Node != "" && !m.trustsProbe() {
 		until = ", even after the pause"
 	}

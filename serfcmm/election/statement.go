@@ -188,7 +188,8 @@ func (m *Machine) catchUp(operation string, acceptsLoss bool) error {
 	case i < 0 || m.isMaster() || m.isDryRun:
 		return nil
 	case m.now >= m.catchUpUntil:
-		m.catchUpUntil, m.probeAt = m.now.Add(catchUpTimeout), m.now
+		m.catchUpUntil = m.now.Add(catchUpTimeout)
+		m.probeAt = m.now
 	case m.hasFetchFailed():
 		ahead := m.config.Nodes[i].ID
 
@@ -253,7 +254,8 @@ func (m *Machine) takeVotes(gone []Identity) error {
 	hasTaken := false
 	for _, v := range m.state.Record.Voters {
 		if p := m.peers[v.Node]; p != nil && slices.Contains(gone, Identity{Node: v.Node}) {
-			p.isOff, hasTaken = true, true
+			p.isOff = true
+			hasTaken = true
 		}
 	}
 	if !hasTaken {

@@ -28,7 +28,8 @@ func (m *Machine) missingVotesText() string {
 	if unnamed > 0 {
 		missing = append(missing, fmt.Sprintf("%d of the voters that this node has never reached", unnamed))
 	}
-	votes, all := m.sumVotes(m.canVote), m.allVotes()
+	votes := m.sumVotes(m.canVote)
+	all := m.allVotes()
 	need := fmt.Sprintf("an election needs %d of %d votes and has %d", all/2+1, all, votes)
 	if m.isQuorum(votes) {
 		need = "an election needs the vote of a second node"

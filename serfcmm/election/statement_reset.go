@@ -13,7 +13,8 @@ const resetting = "reset the voter"
 func (m *Machine) resetVoter(by leap) error {
 	var silent []Identity
 	m.eachNode(func(node Node) bool { return !m.isPresent(node.ID) }, func(id NodeID) { silent = append(silent, Identity{Node: id}) })
-	first, hadRecord := m.firstWithRecord(), m.hasRecord() && m.now >= m.catchUpUntil
+	first := m.firstWithRecord()
+	hadRecord := m.hasRecord() && m.now >= m.catchUpUntil
 	switch {
 	case hadRecord && !m.hasLostVotes():
 		return requestError(resetting, ErrNotNeeded, "its state file is valid%s", m.wayOutText())

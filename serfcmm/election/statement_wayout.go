@@ -20,7 +20,8 @@ func (m *Machine) dryRun(off ...NodeID) *Machine {
 	}
 	dry.peers = map[NodeID]*peer{}
 	for id, p := range m.peers {
-		if dry.peers[id] = new(*p); slices.Contains(off, id) {
+		dry.peers[id] = new(*p)
+		if slices.Contains(off, id) {
 			dry.peers[id].lastMessageAt = 0
 		}
 		if slices.Contains(off, p.master) {
@@ -51,7 +52,8 @@ func (m *Machine) WayOut() string {
 	case m.isMaster(), len(gone) == 0 && dry.hasVotes():
 		return ""
 	case m.isUnsaved() && !dry.hasVotes() && m.Twin() == "":
-		dry.isFailing, conditions = false, append(conditions, "/var/lib/cssc is writable again")
+		dry.isFailing = false
+		conditions = append(conditions, "/var/lib/cssc is writable again")
 	}
 	if command, acceptsLoss := dry.mildestStatement(gone); acceptsLoss {
 		return wordWayOut(append(conditions, advice.AcceptsLoss), "", command)
@@ -122,7 +124,8 @@ func (m *Machine) otherFounder() (found NodeID) {
 // missingNodes returns the nodes that a statement must name, and what the operator must be sure of.
 func (m *Machine) missingNodes() (gone []NodeID, conditions []string) {
 	var off []NodeID
-	hasVotes, paused := m.hasVotes(), m.clauses().Pause.Master
+	hasVotes := m.hasVotes()
+	paused := m.clauses().Pause.Master
 	for _, node := range m.config.Nodes {
 		switch isPauser := m.isPausedAgainst(m.me()) && node.ID == paused.Node; {
 		case hasVotes && !isPauser, !m.votesOrEligible(node) && node.ID != m.state.OutdatedBy:

@@ -75,11 +75,17 @@ type vacancy struct {
 }
 
 // start begins the wait for a vacancy anew.
-func (v *vacancy) start(now Instant) { v.occupiedAt, v.doubtFrom = now, now }
+func (v *vacancy) start(now Instant) {
+	v.occupiedAt = now
+	v.doubtFrom = now
+}
 
 // beginMastership and endMastership follow the role of this node, whose own addresses no probe finds.
-func (v *vacancy) beginMastership()          { v.alone = Overlap{} }
-func (v *vacancy) endMastership(now Instant) { v.occupiedAt, v.attendedUntil = now, 0 }
+func (v *vacancy) beginMastership() { v.alone = Overlap{} }
+func (v *vacancy) endMastership(now Instant) {
+	v.occupiedAt = now
+	v.attendedUntil = 0
+}
 
 // countPackets notes whether a packet has arrived between the last two probes.
 func (v *vacancy) countPackets(isQuiet bool) {
@@ -87,7 +93,8 @@ func (v *vacancy) countPackets(isQuiet bool) {
 		if v.countedAt < v.packetBefore.Add(trafficWindow) {
 			v.trafficAfter = v.packetAfter
 		}
-		v.packetAfter, v.packetBefore = v.countedAt, v.probeBegin
+		v.packetAfter = v.countedAt
+		v.packetBefore = v.probeBegin
 	}
 	v.countedAt = v.probeBegin
 }
@@ -219,7 +226,8 @@ func (m *Machine) maintainVacancy() {
 		m.vacancy.probingTwin = ""
 	}
 	if m.now >= m.addressProbeTime() {
-		m.vacancy.probe, m.vacancy.probeBegin = uint64(m.nextRound()), m.now
+		m.vacancy.probe = uint64(m.nextRound())
+		m.vacancy.probeBegin = m.now
 	}
 }
 
@@ -229,7 +237,9 @@ func (m *Machine) endAddressProbe(ev AddressProbed) {
 		return
 	}
 	wasVacant := m.vacancy.finding == FoundVacant
-	m.vacancy.probe, m.vacancy.probeEnd, m.vacancy.finding = 0, m.now, FoundNothingSure
+	m.vacancy.probe = 0
+	m.vacancy.probeEnd = m.now
+	m.vacancy.finding = FoundNothingSure
 	if !m.heedsProbes() || m.away || m.twinHeardAt() >= m.vacancy.probeBegin {
 		return
 	}
@@ -247,18 +257,21 @@ func (m *Machine) endAddressProbe(ev AddressProbed) {
 // noteFinding records what a result means now.
 func (m *Machine) noteFinding(ev AddressProbed) {
 	v := &m.vacancy
-	v.finding, v.isTwinAnswering = ev.Finding, ev.IsTwin
+	v.finding = ev.Finding
+	v.isTwinAnswering = ev.IsTwin
 	v.countPackets(ev.IsQuiet)
 	if v.finding == FoundOccupied && !ev.IsTwin && m.peers[m.Twin()].isOff { // the operator's word outweighs an unknown machine
 		v.finding = FoundDoubtful
 	}
 	switch v.finding {
 	case FoundDoubtful:
-		if v.doubtedAt = m.now; m.now >= m.doubtEnd() && !m.mayBeDeaf() {
+		v.doubtedAt = m.now
+		if m.now >= m.doubtEnd() && !m.mayBeDeaf() {
 			v.finding = FoundVacant
 		}
 	case FoundNoLink:
-		if v.start(m.now); !m.isPresent(m.Twin()) { // the other node has its chance now, and a new carrier begins a new wait
+		v.start(m.now)
+		if !m.isPresent(m.Twin()) { // the other node has its chance now, and a new carrier begins a new wait
 			m.endLettingGo()
 		}
 	case FoundOccupied, FoundNothingSure:

@@ -41,7 +41,8 @@ func (m *Machine) yieldAddress(finding Finding, hasAddress bool) {
 		// The next mastership is then announced as a takeover, from which the other node counts its overlap.
 		m.lastMaster = m.Twin()
 		if hasAddress && m.vacancy.alone.From < m.vacancy.alone.Until { // no renewal may come to tell when the other one began
-			m.vacancy.overlap, m.vacancy.alone = Overlap{m.vacancy.alone.From, m.vacancy.alone.Until, true}, Overlap{}
+			m.vacancy.overlap = Overlap{m.vacancy.alone.From, m.vacancy.alone.Until, true}
+			m.vacancy.alone = Overlap{}
 		}
 	}
 }
@@ -57,7 +58,8 @@ func (m *Machine) noteLoss() {
 
 // noteOverlap follows a renewal, which tells when its sender has taken over. The first ones after a heal may have waited in a queue.
 func (m *Machine) noteOverlap() {
-	if m.vacancy.finding = FoundNothingSure; m.vacancy.alone.Until == 0 || m.now < m.vacancy.alone.Until.Add(m.config.Lease/2) {
+	m.vacancy.finding = FoundNothingSure
+	if m.vacancy.alone.Until == 0 || m.now < m.vacancy.alone.Until.Add(m.config.Lease/2) {
 		return
 	}
 	mayBeEarlier := m.vacancy.isAloneLonger && m.unplanned // the takeover may precede this process

@@ -73,7 +73,11 @@ const (
 )
 
 // resetBackoff ends all delays of the next ballot.
-func (m *Machine) resetBackoff() { m.failures, m.notBefore, m.waitUntil = 0, 0, 0 }
+func (m *Machine) resetBackoff() {
+	m.failures = 0
+	m.notBefore = 0
+	m.waitUntil = 0
+}
 
 // candidacyObstacle returns why this node cannot be a candidate at any time, or "".
 func (m *Machine) candidacyObstacle() string {
@@ -179,7 +183,8 @@ func (m *Machine) rankOf(id NodeID) int {
 
 // driftRank delays a node whose configuration differs from that of most voters behind all others.
 func (m *Machine) driftRank() int {
-	same, others := 0, 0
+	same := 0
+	others := 0
 	m.eachVoter(func(id NodeID, votes int) {
 		if p := m.peers[id]; p == nil || p.hash == m.config.Hash {
 			same += votes
@@ -201,7 +206,8 @@ func (m *Machine) runCandidacy() {
 	}
 	if b := m.ballot; b != nil && m.now >= b.until {
 		if !b.endsEarly {
-			m.timeouts, m.hasWaited = min(m.timeouts+1, 2), false
+			m.timeouts = min(m.timeouts+1, 2)
+			m.hasWaited = false
 		}
 		m.loseBallot("no majority in time")
 	}
@@ -244,7 +250,9 @@ func (m *Machine) nextTerm() Term {
 
 // preVote asks whether this node would win an election. It raises no term.
 func (m *Machine) preVote(b *ballot) {
-	m.ballot, b.isPreVote, b.term = b, true, m.nextTerm()
+	m.ballot = b
+	b.isPreVote = true
+	b.term = m.nextTerm()
 	m.sendBallot(m.ballotTimeout())
 	m.decideBallot()
 }
@@ -257,26 +265,36 @@ func (m *Machine) ballotTimeout() time.Duration {
 
 // campaign begins to save the new term and the own vote. After that, countOwnVote asks for the others.
 func (m *Machine) campaign(b *ballot) {
-	m.wasHandedTerm, m.preVoted.changes = false, 0
+	m.wasHandedTerm = false
+	m.preVoted.changes = 0
 	m.vacancy.allowCampaign(0)
-	m.state.Term, m.state.Vote = b.term, m.me()
+	m.state.Term = b.term
+	m.state.Vote = m.me()
 	m.dirty = true
 	m.givePromise(Message{Kind: KindVote, From: m.config.Self, Voter: m.state.Voter, Term: b.term, Lease: m.config.Lease})
 	m.note(TopicCampaign, "this node is a candidate in term %d", b.term)
-	m.ballot, b.unsaved = b, true
-	b.sent, b.until, b.answers = m.now, Forever, map[NodeID]ballotReply{}
+	m.ballot = b
+	b.unsaved = true
+	b.sent = m.now
+	b.until = Forever
+	b.answers = map[NodeID]ballotReply{}
 }
 
 // sendBallot sends the requests of the ballot.
 func (m *Machine) sendBallot(timeout time.Duration) {
 	b := m.ballot
-	b.round, b.sent, b.until, b.answers = m.nextRound(), m.now, m.now.Add(timeout), map[NodeID]ballotReply{}
+	b.round = m.nextRound()
+	b.sent = m.now
+	b.until = m.now.Add(timeout)
+	b.answers = map[NodeID]ballotReply{}
 	message := Message{Kind: KindVote, Term: b.term, Round: b.round, Lease: m.config.Lease, Caretaker: b.isCaretaker}
 	if b.isPreVote {
-		message.Kind, message.Lease = KindPreVote, 0
+		message.Kind = KindPreVote
+		message.Lease = 0
 	}
 	if m.released != 0 && m.released == m.state.Record.Term {
-		message.Released, message.Master = m.released, m.state.Master.Node // for voters that have not received the release
+		message.Released = m.released
+		message.Master = m.state.Master.Node // for voters that have not received the release
 	}
 	mayAnswer := func(node Node) bool { return m.mayVote(node) || m.isAhead(node) } // its refusal delivers the newer record
 	m.eachNode(mayAnswer, func(id NodeID) {
@@ -367,7 +385,8 @@ func (m *Machine) hasOutdatedPreVotes() bool {
 // isSplit reports whether another candidate has votes of this term, and only silent voters could still decide the ballot. With slow
 // disks, waiting for them would take seconds.
 func (m *Machine) isSplit() bool {
-	b, hasRival := m.ballot, false
+	b := m.ballot
+	hasRival := false
 	for _, answer := range b.answers {
 		hasRival = hasRival || answer.refusal == RefusalVoted
 	}

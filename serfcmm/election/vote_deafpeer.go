@@ -8,7 +8,8 @@ import "time"
 
 // isFromDeafPeer reports whether the message is a request of a node that does not hear this one, which could serve instead.
 func (m *Machine) isFromDeafPeer(message Message, sender *peer) bool {
-	isPair, isUnnoticed := len(m.config.Nodes) == 2, !m.knowsMaster()
+	isPair := len(m.config.Nodes) == 2
+	isUnnoticed := !m.knowsMaster()
 	switch message.Kind { //nolint:exhaustive // the others answer this node, or release it
 	case KindRenew:
 		isUnnoticed = message.Vice == "" && message.Extends == 0

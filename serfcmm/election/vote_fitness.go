@@ -106,6 +106,7 @@ func (m *Machine) judgeVice() {
 	case m.fitterSince == 0:
 		m.fitterSince = m.now
 	case m.now >= m.fitterSince.Add(minViceLeases*m.config.Lease):
-		m.fitterSince, m.vacantUntil = 0, m.now.Add(m.config.Lease)
+		m.fitterSince = 0
+		m.vacantUntil = m.now.Add(m.config.Lease)
 	}
 }

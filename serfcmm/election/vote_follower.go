@@ -116,9 +116,16 @@ func (m *Machine) updateSender(sender *peer, message Message) bool {
 			m.renewNow() // it waits for the permission to leave
 		}
 		m.noteReplacement(&message, sender)
-		sender.serial, sender.readiness, sender.hash, sender.leaving = message.Serial, message.Readiness, message.Hash, message.Leaving
-		sender.newestAt, sender.isUnproven = m.now, message.Unproven
-		sender.features, sender.record, sender.stamp, sender.isCommitted = message.Features, message.Record, message.Stamp, message.Committed
+		sender.serial = message.Serial
+		sender.readiness = message.Readiness
+		sender.hash = message.Hash
+		sender.leaving = message.Leaving
+		sender.newestAt = m.now
+		sender.isUnproven = message.Unproven
+		sender.features = message.Features
+		sender.record = message.Record
+		sender.stamp = message.Stamp
+		sender.isCommitted = message.Committed
 		if replaced {
 			m.replaceVoter(sender, message.sender())
 		}
@@ -129,7 +136,8 @@ func (m *Machine) updateSender(sender *peer, message Message) bool {
 	} else if replaced {
 		return false
 	}
-	sender.lastMessageAt, sender.isOff = m.now, false
+	sender.lastMessageAt = m.now
+	sender.isOff = false
 	m.absence.Hear(absence.Instant(m.now))
 
 	return true
@@ -141,8 +149,13 @@ func (m *Machine) isNewestOf(sender *peer, message *Message) bool {
 
 // replaceVoter records that the node has another state file. Answers of the previous one no longer count.
 func (m *Machine) replaceVoter(sender *peer, id Identity) {
-	sender.voter, sender.reportedAt, sender.hasRecord, sender.term, sender.removed = id.Voter, 0, false, 0, false
-	sender.resignation, sender.hasSeenMaster = ResignsNot, false
+	sender.voter = id.Voter
+	sender.reportedAt = 0
+	sender.hasRecord = false
+	sender.term = 0
+	sender.removed = false
+	sender.resignation = ResignsNot
+	sender.hasSeenMaster = false
 	delete(m.answers, id.Node)
 	if m.ballot != nil {
 		delete(m.ballot.answers, id.Node)
@@ -183,7 +196,8 @@ func (m *Machine) dispatch(message Message, sender *peer) {
 	case KindReport:
 		m.noteReport(message)
 		if message.Round > m.firstRound && message.Round <= m.round {
-			sender.reportedAt, sender.mustReport = m.now, false
+			sender.reportedAt = m.now
+			sender.mustReport = false
 			sender.hearsMasterUntil = m.now.Add(min(message.Remaining, 2*m.probeEvery()))
 		}
 	case KindUnknown:
@@ -217,15 +231,20 @@ func (p *peer) update(message Message) {
 		p.cannotSave = message.Refusal == RefusalUnsaved
 	}
 	if message.Kind == KindProbe || message.Kind == KindReport {
-		p.term, p.viceBound = max(p.term, message.Term), max(p.viceBound, message.ViceBound)
-		p.hasSeenMaster, p.master = p.hasSeenMaster || message.Master != "", message.Master
+		p.term = max(p.term, message.Term)
+		p.viceBound = max(p.viceBound, message.ViceBound)
+		p.hasSeenMaster = p.hasSeenMaster || message.Master != ""
+		p.master = message.Master
 	}
 }
 
 // sendState completes and sends a probe or report, which contains the state of this node.
 func (m *Machine) sendState(message Message, to NodeID) {
-	message.To, message.Term, message.ViceBound = to, m.state.Term, m.state.ViceBound
-	message.MasterTerm, message.Master = m.state.Record.Term, m.state.Master.Node
+	message.To = to
+	message.Term = m.state.Term
+	message.ViceBound = m.state.ViceBound
+	message.MasterTerm = m.state.Record.Term
+	message.Master = m.state.Master.Node
 	if m.isStopping() && message.Refusal == RefusalNone {
 		message.Refusal = RefusalServing
 	}
@@ -244,17 +263,26 @@ func (m *Machine) followMaster(message Message, isNew bool) {
 	m.absence.Follow()
 	m.saveMarks()
 	m.endLettingGo()
-	m.masterID, m.vice = message.From, message.Vice
-	m.lastMaster, m.lastVice, m.formerVice = message.From, message.Vice, message.Vice
+	m.masterID = message.From
+	m.vice = message.Vice
+	m.lastMaster = message.From
+	m.lastVice = message.Vice
+	m.formerVice = message.Vice
 	m.mayLeaveNow = message.MayLeave
-	m.masterProgress, m.lastRound = message.Progress, message.Round
+	m.masterProgress = message.Progress
+	m.lastRound = message.Round
 	m.extendViceLease(message)
 	m.followRight(message)
 	if message.Released == message.Term { // the master no longer needs a longer promise
 		m.knownUntil = 0
 	}
 	m.knownUntil = max(m.knownUntil, m.now.Add(m.config.promiseLength(message.Lease)))
-	m.wasHandedTerm, m.hasYielded, m.hasWaited, m.timeouts, m.splits, m.preVoted.changes = false, false, false, 0, 0, 0
+	m.wasHandedTerm = false
+	m.hasYielded = false
+	m.hasWaited = false
+	m.timeouts = 0
+	m.splits = 0
+	m.preVoted.changes = 0
 	newestChange := Instant(0)
 	if len(m.masterChanges) > 0 {
 		newestChange = m.masterChanges[0].Add(m.config.Lease / 2) // ages arrive with different delays
@@ -282,10 +310,15 @@ func (m *Machine) checkMasterTimeout() {
 
 // forgetMaster records that no master is known.
 func (m *Machine) forgetMaster(why string) {
-	m.masterID, m.vice = "", ""
-	m.masterProgress, m.lastRound, m.knownUntil = Progress{}, 0, 0
-	m.noMasterReason, m.reason = why, why
-	m.waitUntil, m.freeSince = 0, m.now
+	m.masterID = ""
+	m.vice = ""
+	m.masterProgress = Progress{}
+	m.lastRound = 0
+	m.knownUntil = 0
+	m.noMasterReason = why
+	m.reason = why
+	m.waitUntil = 0
+	m.freeSince = m.now
 	m.probeAt = m.now
 }
 
@@ -295,7 +328,8 @@ func (m *Machine) probe() {
 	if m.now < m.probeAt || m.knowsMaster() && !m.hasUnnamedVoter() && !m.isUnheardFor(m.masterID, 0) {
 		return
 	}
-	m.probeAt, m.probedAt = m.now.Add(m.probeEvery()), m.now
+	m.probeAt = m.now.Add(m.probeEvery())
+	m.probedAt = m.now
 	round := m.nextRound()
 	passes := m.votesOrEligible
 	switch {
@@ -320,7 +354,8 @@ func (m *Machine) mustProbe(node Node) bool {
 	p := m.peers[node.ID]
 	switch next := p.askedAt.Add(m.reportPause()); {
 	case p.askedAt == 0, m.now >= p.askedAt.Add(m.probeEvery()/2), p.mustReport && m.now >= next:
-		p.mustReport, p.askedAt = false, m.now
+		p.mustReport = false
+		p.askedAt = m.now
 
 		return true
 	case p.mustReport:
@@ -360,14 +395,20 @@ func (m *Machine) reportRole() {
 	switch {
 	case m.isCaretaker:
 	case m.ceasing, m.restoring:
-		next.Lost, next.Master, next.Vice = true, "", ""
+		next.Lost = true
+		next.Master = ""
+		next.Vice = ""
 	case m.isMaster():
-		next.Role, next.Unplanned = RoleMaster, m.unplanned
+		next.Role = RoleMaster
+		next.Unplanned = m.unplanned
 	case !m.knowsMaster():
 	case m.vice == self && m.couldBeVice():
-		next.Role, next.Unplanned = RoleVice, m.unplanned
+		next.Role = RoleVice
+		next.Unplanned = m.unplanned
 	default:
-		next.Role, next.Provisional, next.Unplanned = RoleFollower, m.isViceUndecided(), m.unplanned
+		next.Role = RoleFollower
+		next.Provisional = m.isViceUndecided()
+		next.Unplanned = m.unplanned
 	}
 	before := m.lastRole
 	before.Reason = next.Reason

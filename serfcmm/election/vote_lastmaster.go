@@ -17,7 +17,8 @@ func (m *Machine) noteStopping(message Message, sender *peer) {
 		return
 	}
 	if message.Refusal == RefusalServing && m.released < m.state.Record.Term {
-		m.stoppingTerm, m.stoppingUntil = m.state.Record.Term, m.now.Add(2*m.probeEvery())
+		m.stoppingTerm = m.state.Record.Term
+		m.stoppingUntil = m.now.Add(2 * m.probeEvery())
 		m.abandonBallot(m.stoppingText())
 	} else if message.Refusal == RefusalNone || message.Kind == KindReport && message.Refusal == RefusalUnsaved {
 		m.stoppingUntil = min(m.stoppingUntil, m.now)

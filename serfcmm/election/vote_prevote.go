@@ -26,10 +26,12 @@ func (m *Machine) handlePreVote(message Message) {
 		b.hasRival = true
 	}
 	if refusal == RefusalNone && m.isPreVoting() && m.precedes(m.ballot, message) {
-		refusal, left = RefusalPromised, m.config.Stagger // this node is a preferred candidate itself
+		refusal = RefusalPromised
+		left = m.config.Stagger // this node is a preferred candidate itself
 	}
 	if refusal == RefusalNone && m.isReservedAgainst(message) {
-		refusal, left = RefusalPromised, m.preVoted.until.Sub(m.now)
+		refusal = RefusalPromised
+		left = m.preVoted.until.Sub(m.now)
 		m.preVoted.isContested = true
 	}
 	if refusal == RefusalNone {
@@ -45,7 +47,9 @@ func (m *Machine) reservePreVote(preVote Message) {
 		last.changes++
 	}
 	last.isContested = false
-	last.to, last.until, last.isNewer = preVote.From, m.now.Add(m.config.Stagger), m.hasNewerState(preVote)
+	last.to = preVote.From
+	last.until = m.now.Add(m.config.Stagger)
+	last.isNewer = m.hasNewerState(preVote)
 }
 
 // isReservedAgainst reports whether another candidate has this node's pre-vote. Candidates can split the pre-votes again and

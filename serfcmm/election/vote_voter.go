@@ -47,7 +47,10 @@ func (m *Machine) endOwnPromise() {
 
 // forgetPromise ends the promise also on disk, because its receiver is retired.
 func (m *Machine) forgetPromise() {
-	m.promise, m.state.Promised, m.state.PromisedTerm, m.state.PromiseLength = promise{}, Identity{}, 0, 0
+	m.promise = promise{}
+	m.state.Promised = Identity{}
+	m.state.PromisedTerm = 0
+	m.state.PromiseLength = 0
 	m.dirty = true
 }
 
@@ -55,7 +58,8 @@ func (m *Machine) forgetPromise() {
 // another node is unexpired. A longer promise to the same node stays valid unless a newer request of that
 // node shortens it.
 func (m *Machine) givePromise(question Message) {
-	to, term := question.sender(), question.Term
+	to := question.sender()
+	term := question.Term
 	if to.Node != m.config.Self {
 		m.askedAfter = m.round
 	}
@@ -76,7 +80,9 @@ func (m *Machine) givePromise(question Message) {
 	if isCovered && (m.state.PromiseLength == length || length != m.config.promiseLength(question.Lease)) {
 		return // do not write the file because a longer promise gets shorter
 	}
-	m.state.Promised, m.state.PromisedTerm, m.state.PromiseLength = to, term, length
+	m.state.Promised = to
+	m.state.PromisedTerm = term
+	m.state.PromiseLength = length
 	m.dirty = true
 }
 
@@ -100,7 +106,8 @@ func (m *Machine) keptPromise(question Message) promise {
 	switch {
 	case kept.until == Forever, // no request asks for that, but a state file may have it
 		givenBack && m.isCurrent(question):
-		kept.until, kept.firmUntil = 0, 0
+		kept.until = 0
+		kept.firmUntil = 0
 	case givenBack && m.isNewest(question):
 		kept.until = kept.firmUntil
 	}
@@ -205,7 +212,8 @@ func (m *Machine) handleVote(message Message) {
 		m.abandonBallot("voted for " + string(message.From))
 		m.endRight("it has voted for " + string(message.From))
 		m.endFallbackByVote()
-		m.state.Term, m.state.Vote = message.Term, message.sender()
+		m.state.Term = message.Term
+		m.state.Vote = message.sender()
 		m.dirty = true
 		m.givePromise(message)
 		m.preVoted = preVoted{}
@@ -255,7 +263,8 @@ func (m *Machine) handleRenewal(message Message) {
 	}
 	refusal, left := m.promiseTo(message)
 	if message.Term == m.state.Record.Term && m.state.Master.Node == "" { // a node other than the master has sent the record
-		m.state.Master, m.dirty = message.sender(), true
+		m.state.Master = message.sender()
+		m.dirty = true
 	}
 	switch {
 	case refusal == RefusalPromised && message.Term != known:
@@ -301,9 +310,11 @@ func (m *Machine) promiseTo(message Message) (Refusal, time.Duration) {
 // handleRelease ends the promise for a term in which the sender never acts again.
 func (m *Machine) handleRelease(message Message) {
 	if m.promise.to.is(message.sender()) && m.promise.term == message.Term {
-		m.promise, m.freeSince = promise{}, m.now
+		m.promise = promise{}
+		m.freeSince = m.now
 	}
-	m.abandonedBy, m.abandonedTerm = message.From, message.Term
+	m.abandonedBy = message.From
+	m.abandonedTerm = message.Term
 	if !m.state.Master.is(message.sender()) || m.state.Record.Term != message.Term || message.Term <= m.released {
 		return
 	}
@@ -325,7 +336,8 @@ func (m *Machine) reply(question Message, kind Kind, refusal Refusal, left time.
 		Refusal: refusal, Remaining: left, MasterTerm: m.state.Record.Term, Master: m.state.Master.Node,
 	}
 	if kind != KindPromise {
-		message.MasterTerm, message.Master = m.state.Term, ""
+		message.MasterTerm = m.state.Term
+		message.Master = ""
 		if question.From == m.abandonedBy { // the candidate may have restarted and forgotten that term
 			message.MasterTerm = max(m.state.Term, m.abandonedTerm)
 		}

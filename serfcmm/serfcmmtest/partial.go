@@ -16,11 +16,14 @@ func NewPartial(options serfcmm.Options, known []serfcmm.Peer) (node *serfcmm.No
 	share := float64(len(options.Peers)-1) / float64(len(known))
 	options.Tune = func(list *memberlist.Config) {
 		if list.Ping != nil { // a small cluster pauses for a second after each answer
-			list.ProbeInterval, list.Ping = max(list.ProbeInterval, time.Second), nil
+			list.ProbeInterval = max(list.ProbeInterval, time.Second)
+			list.Ping = nil
 		}
 		list.ProbeInterval = stretch(list.ProbeInterval, share)
 		list.PushPullInterval = stretch(list.PushPullInterval, share*exchangeScale(len(options.Peers)))
-		list.GossipInterval, list.GossipNodes, list.RetransmitMult = max(list.GossipInterval, time.Second), len(known), len(known)
+		list.GossipInterval = max(list.GossipInterval, time.Second)
+		list.GossipNodes = len(known)
+		list.RetransmitMult = len(known)
 		_ = node.Reconfigure(append([]serfcmm.Peer{self(&options)}, known...))
 	}
 	node, err = serfcmm.New(options)

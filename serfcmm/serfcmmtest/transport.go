@@ -63,7 +63,8 @@ func (n *Network) Listen(_ context.Context, address netip.AddrPort) (serfcmm.Tra
 func (n *Network) SetConditions(loss float64, delay time.Duration) {
 	n.mutex.Lock()
 	defer n.mutex.Unlock()
-	n.loss, n.delay = loss, delay
+	n.loss = loss
+	n.delay = delay
 }
 
 // Cut disconnects one IP address from another, in this direction only. Open streams stay open but lose all

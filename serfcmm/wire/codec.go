@@ -46,7 +46,8 @@ func Append(dst []byte, envelope *Envelope) ([]byte, error) {
 	if envelope.Origin == (Origin{}) {
 		return dst, rangeError("origin", "zero")
 	}
-	has, begin := flagsOf(m), len(dst)
+	has := flagsOf(m)
+	begin := len(dst)
 	dst = append(dst, Mark, Version)
 	dst = append(dst, envelope.Origin[:]...)
 	dst = append(dst, byte(m.Kind))
@@ -222,7 +223,8 @@ type reader struct {
 
 func (r *reader) fail(why string) {
 	if r.broken == "" {
-		r.broken, r.rest = why, ""
+		r.broken = why
+		r.rest = ""
 	}
 }
 

@@ -169,7 +169,8 @@ func readField(r *reader, tag byte, m *election.Message) {
 	case tagCluster:
 		m.Cluster = election.ClusterID(r.fixed())
 	case tagRecord:
-		term, version := r.uvarint(), r.uvarint()
+		term := r.uvarint()
+		version := r.uvarint()
 		if version > 1<<32-1 || term == 0 && version == 0 {
 			r.fail("an invalid record number")
 		}

@@ -40,7 +40,10 @@ func (a *Attempts) Run(checks ...config.HealthCheck) ([]checkwire.Result, error)
 	var request checkwire.Request
 	first := a.nextID
 	for _, check := range checks {
-		check.Unit, check.Fall, check.Rise, check.Interval = "", 1, 1, time.Hour
+		check.Unit = ""
+		check.Fall = 1
+		check.Rise = 1
+		check.Interval = time.Hour
 		request.Orders = append(request.Orders, checkwire.Order{ID: a.nextID, Check: check})
 		a.nextID++
 	}

@@ -111,7 +111,8 @@ func (s Session) Run(ctx context.Context, conn net.Conn, first checkwire.Request
 			return err
 		}
 		if !isKnown || !slices.Equal(report.Results, last) {
-			isKnown, last = true, report.Results
+			isKnown = true
+			last = report.Results
 			s.Observe(last, nil)
 		}
 	}

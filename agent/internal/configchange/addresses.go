@@ -32,17 +32,21 @@ type Handover struct {
 func CompareAddresses(now, next *config.Config) (c Addresses) {
 	removed, moved := config.ChangedAddresses(*now, *next)
 	c.Moved = moved
-	successors, before, after := map[netip.Addr]config.Address{}, listsOf(now), listsOf(next)
+	successors := map[netip.Addr]config.Address{}
+	before := listsOf(now)
+	after := listsOf(next)
 	for _, address := range next.Addresses {
 		successors[address.IP.Addr()] = address
 	}
 	gone := map[string]bool{}
 	for _, address := range now.Addresses {
-		unit, successor := address.Unit(), successors[address.IP.Addr()]
+		unit := address.Unit()
+		successor := successors[address.IP.Addr()]
 		gone[unit] = after[unit] == nil
 		switch isMoved := slices.Contains(moved, successor); {
 		case slices.Contains(removed, addressunit.Name(address.IP.Addr())):
-			c.Removed, gone[unit] = append(c.Removed, address), gone[unit] || !address.Shared
+			c.Removed = append(c.Removed, address)
+			gone[unit] = gone[unit] || !address.Shared
 		case isMoved && !address.Shared && !successor.Shared:
 			c.Restarted = append(c.Restarted, successor)
 		case !isMoved && successor.Unit() != unit:

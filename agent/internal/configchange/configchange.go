@@ -39,7 +39,8 @@ func NeedsRestart(now, next *config.Config) bool {
 // Adopted describes an active configuration for the cluster state.
 func Adopted(c *config.Config) agreed.Configuration {
 	described := DescribeFile(SharedFile(c), c)
-	described.By, described.IsAdopted = byHand, true
+	described.By = byHand
+	described.IsAdopted = true
 
 	return described
 }
@@ -52,7 +53,8 @@ func DescribeFile(shared string, c *config.Config) agreed.Configuration {
 	}
 	described := agreed.Configuration{Text: shared, Digest: config.SharedDigest(shared), At: time.Now().UTC(), Addresses: addresses}
 	if len(c.Groups) > 0 {
-		described.Groups, described.Owners = GroupHashes(c), c.Owners()
+		described.Groups = GroupHashes(c)
+		described.Owners = c.Owners()
 	}
 
 	return described

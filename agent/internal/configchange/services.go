@@ -34,7 +34,8 @@ func ChangedServices(now, next *config.Config) []string {
 
 // Services returns what loading the next configuration would change, sorted by name.
 func Services(ctx context.Context, h *host.Host, group Group) ([]Service, error) {
-	now, next := group.Now, group.Next
+	now := group.Now
+	next := group.Next
 	names := ChangedServices(now, next)
 	if len(names) == 0 {
 		return nil, nil
@@ -48,7 +49,8 @@ func Services(ctx context.Context, h *host.Host, group Group) ([]Service, error)
 	status := StatusOf(h, next)
 	changes := make([]Service, len(names))
 	for i, name := range names {
-		state, entries := states[name], append(config.ServicesOf(now.Services, name), config.ServicesOf(next.Services, name)...)
+		state := states[name]
+		entries := append(config.ServicesOf(now.Services, name), config.ServicesOf(next.Services, name)...)
 		changes[i] = Service{State: state, Name: name, Level: entries[0].Target.Level}
 		changes[i].IsStopped = config.IsStopped(next.NodeServices(), name)
 		changes[i].IsWanted = !changes[i].IsStopped &&

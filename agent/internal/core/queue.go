@@ -63,7 +63,8 @@ func (c *Core) Ask(ctx context.Context, r Request) (machine.Result, error) {
 		return machine.Result{}, err
 	}
 	response := make(chan Response, 1)
-	r.Event, r.Waiters = event, []chan<- Response{response}
+	r.Event = event
+	r.Waiters = []chan<- Response{response}
 	select {
 	case <-c.Tasks.Context().Done():
 		return machine.Result{}, tasks.ErrStopped

@@ -82,7 +82,12 @@ func (d *State) Append(now levels.Instant, batch []machine.Event) error {
 		if role, ok := event.(machine.RoleChanged); ok && role.Term > d.durable.Term {
 			d.ChangeDurable(func(s *store.DurableState) { s.Term = role.Term })
 		} else if ok && role.Forgotten { // the next cluster counts terms and locks by itself
-			d.ChangeDurable(func(s *store.DurableState) { s.Term, s.LockVersion, s.TakenOverBy, s.TakeoverTerm = 0, 0, "", 0 })
+			d.ChangeDurable(func(s *store.DurableState) {
+				s.Term = 0
+				s.LockVersion = 0
+				s.TakenOverBy = ""
+				s.TakeoverTerm = 0
+			})
 		}
 		events[i] = store.LoggedEvent{Serial: d.serial + uint64(i) + 1, Now: now, Event: event}
 	}
@@ -165,7 +170,8 @@ func (d *State) Retry(now levels.Instant) {
 	if d.logErr != nil {
 		d.SnapshotOrRetry(now)
 	}
-	if d.Flush(); now >= d.repeatDeadline() {
+	d.Flush()
+	if now >= d.repeatDeadline() {
 		due := d.failed
 		d.failed = map[string]func(){}
 		for _, topic := range slices.Sorted(maps.Keys(due)) {
@@ -177,7 +183,8 @@ func (d *State) Retry(now levels.Instant) {
 // NoteWrite records the result of a write of another file. A failure is a problem until a write succeeds; Retry calls again for that.
 func (d *State) NoteWrite(topic string, err error, again func()) {
 	d.problems.Check(topic, levels.ProblemStateUnwritable, err)
-	if delete(d.failed, topic); err != nil {
+	delete(d.failed, topic)
+	if err != nil {
 		if len(d.failed) == 0 {
 			d.failedAt = d.clock()
 		}
@@ -203,7 +210,8 @@ func (d *State) NewMachine(c machine.Config, firstTag levels.Tag) *machine.Machi
 		Config: c, FirstTag: firstTag, FirstRun: d.durable.Run + 1, Qualified: d.durable.Qualified,
 		FailedStarts: strings.Fields(d.durable.FailedStarts),
 	})
-	d.serial, d.unsaved = 0, true
+	d.serial = 0
+	d.unsaved = true
 	d.durable.Boots++
 
 	return d.machine
@@ -236,7 +244,8 @@ func (d *State) Replay(boot *store.BootState, c machine.Config) (m *machine.Mach
 	if err := m.Check(); err != nil {
 		return nil, err
 	}
-	d.machine, d.serial = m, boot.Serial+uint64(len(boot.Events))
+	d.machine = m
+	d.serial = boot.Serial + uint64(len(boot.Events))
 	d.repair(finished, qualified)
 
 	return m, nil

@@ -53,7 +53,8 @@ func (d *State) SetLease(ceaseAfter time.Duration, isAlone bool) {
 	if d.health.saveLimit == 0 {
 		d.health.probeAt = d.clock().Add(recheckInterval)
 	}
-	if d.health.saveLimit = ceaseAfter / 2; isAlone {
+	d.health.saveLimit = ceaseAfter / 2
+	if isAlone {
 		d.health.saveLimit = 0
 	}
 	d.reportHealth()
@@ -109,7 +110,8 @@ func (h *health) noteTest(now levels.Instant, took time.Duration, isProbe bool) 
 	case h.saveLimit == 0 || took <= h.saveLimit:
 		h.slowTests = 0
 	case h.slowTests < minSlowTests:
-		h.slowTests, h.slowTime = h.slowTests+1, took
+		h.slowTests = h.slowTests + 1
+		h.slowTime = took
 	}
 	if isProbe {
 		h.probeAt = now.Add(ProbeInterval)

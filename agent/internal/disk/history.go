@@ -21,14 +21,17 @@ type historyQueue struct {
 
 // AppendHistory adds a finished run to the history, with the time of day.
 func (d *State) AppendHistory(record levels.RunRecord) {
-	now, wall := d.clock(), time.Now()
+	now := d.clock()
+	wall := time.Now()
 	d.history.waiting = append(d.history.waiting[max(0, len(d.history.waiting)+1-maxUnwrittenRuns):], store.HistoryEntry{
 		RunRecord: record, Incarnation: d.incarnation,
 		StartedAt: wall.Add(-now.Sub(record.Started)), EndedAt: wall.Add(-now.Sub(record.Ended)),
 	})
 	d.flushHistory()
 	if record.Run > d.durable.Run {
-		d.durable.Run, d.unsaved, d.runUnsaved = record.Run, true, true
+		d.durable.Run = record.Run
+		d.unsaved = true
+		d.runUnsaved = true
 	}
 }
 
@@ -40,14 +43,18 @@ func (d *State) flushHistory() {
 	if h.writing != nil || len(h.waiting) == 0 {
 		return
 	}
-	entries, written := h.waiting, make(chan struct{})
-	h.waiting, h.writing = nil, written
+	entries := h.waiting
+	written := make(chan struct{})
+	h.waiting = nil
+	h.writing = written
 	d.tasks.Go(func(ctx context.Context) {
 		left, err := d.writeHistory(entries)
 		close(written)
 		d.tasks.Send(ctx, func() {
-			h.waiting, h.writing = slices.Concat(left, h.waiting), nil
-			if d.NoteWrite("history", err, d.flushHistory); err == nil {
+			h.waiting = slices.Concat(left, h.waiting)
+			h.writing = nil
+			d.NoteWrite("history", err, d.flushHistory)
+			if err == nil {
 				d.flushHistory()
 			}
 		})

@@ -41,7 +41,8 @@ func (d *State) Measure(now levels.Instant) (hasChanged bool) {
 func (d *State) measureState() (hasChanged bool) {
 	s := &d.stateSpace
 	isFull := s.isFull.Load()
-	hasChanged, s.isReported = isFull != s.isReported, isFull
+	hasChanged = isFull != s.isReported
+	s.isReported = isFull
 	d.problems.SetIf(isFull, "state space", levels.ProblemStateUnwritable,
 		"/var/lib/cssc is full, so the agent may be unable to save its state; free some space")
 	if s.isMeasuring.CompareAndSwap(false, true) {

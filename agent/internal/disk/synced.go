@@ -53,11 +53,17 @@ func (d *State) AfterSave(then func(error)) {
 
 // Flush begins to save the durable state if the disk holds an older one. A failure becomes a problem, and Retry tries again.
 func (d *State) Flush() {
-	if d.isWanted = d.unsaved; !d.unsaved || d.writing != nil {
+	d.isWanted = d.unsaved
+	if !d.unsaved || d.writing != nil {
 		return
 	}
-	state, written := d.durable, make(chan struct{})
-	d.writing, d.unsaved, d.isWanted, d.afterWriting, d.afterNext = written, false, false, d.afterNext, nil
+	state := d.durable
+	written := make(chan struct{})
+	d.writing = written
+	d.unsaved = false
+	d.isWanted = false
+	d.afterWriting = d.afterNext
+	d.afterNext = nil
 	d.tasks.Go(func(ctx context.Context) {
 		err := d.store.SaveDurable(&state)
 		close(written)
@@ -67,9 +73,11 @@ func (d *State) Flush() {
 
 func (d *State) endSave(state *store.DurableState, err error) {
 	waiting := d.afterWriting
-	d.writing, d.afterWriting = nil, nil
+	d.writing = nil
+	d.afterWriting = nil
 	if err != nil {
-		d.unsaved, d.retryAt = true, d.clock().Add(RetryInterval)
+		d.unsaved = true
+		d.retryAt = d.clock().Add(RetryInterval)
 	}
 	if err != nil && !d.problems.Has("var") {
 		d.ProbeSoon()

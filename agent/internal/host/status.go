@@ -63,12 +63,16 @@ func (h *Host) handleStatus(ctx context.Context, _ levels.NodeID, _ struct{}) (s
 		document, err = json.Marshal(short.Document())
 	}
 	if len(document) > peer.ResponseLimit {
-		short.Registrations, short.Members, short.Pending, short.Services = nil, nil, nil, nil
+		short.Registrations = nil
+		short.Members = nil
+		short.Pending = nil
+		short.Services = nil
 		leaveOut("registrations, members and invocations")
 	}
 	if len(document) > peer.ResponseLimit {
 		short.Nodes = slices.DeleteFunc(short.Nodes, func(n levels.NodeView) bool { return !n.Self && !n.Vote && !n.Role.Leads() })
-		short.Replication, short.SetAside = nil, nil
+		short.Replication = nil
+		short.SetAside = nil
 		leaveOut("replicas and nodes without a vote")
 	}
 
@@ -77,7 +81,8 @@ func (h *Host) handleStatus(ctx context.Context, _ levels.NodeID, _ struct{}) (s
 
 // keepLocalProblems removes from a copy of the status the problems that grow with the number of nodes. Their texts stay in Why.
 func keepLocalProblems(status *levels.Status) {
-	status.Diagnosis, status.Nodes = diagnose.Local(status), slices.Clone(status.Nodes)
+	status.Diagnosis = diagnose.Local(status)
+	status.Nodes = slices.Clone(status.Nodes)
 	for i := range status.Nodes {
 		if !status.Nodes[i].Self {
 			status.Nodes[i].Problem = levels.Problem{}
@@ -92,7 +97,8 @@ func (h *Host) statusDocument(ctx context.Context) ([]byte, error) {
 	if status == nil {
 		return nil, core.ErrJustStarted
 	}
-	if status = h.withClocks(status); h.OwnAddresses != nil {
+	status = h.withClocks(status)
+	if h.OwnAddresses != nil {
 		status.OwnAddresses = h.OwnAddresses()
 	}
 

@@ -34,7 +34,8 @@ func (w Writer) NoteCommand(by, text string) {
 func (n *Notes) Take() (entries []levels.LogEntry) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	entries, n.entries = n.entries, nil
+	entries = n.entries
+	n.entries = nil
 
 	return entries
 }

@@ -100,17 +100,21 @@ func decodeSummary(data, cause string) (summary, bool) {
 	if len(data) < headSize || len(data) < headSize+entrySize*int(data[1]) {
 		return summary{}, false
 	}
-	s, rest := summary{isComplete: data[0]&flagComplete != 0}, data[headSize:]
+	s := summary{isComplete: data[0]&flagComplete != 0}
+	rest := data[headSize:]
 	for range data[1] {
 		verdict := Verdict(rest[entrySize-1])
 		if verdict > Up {
 			verdict = Unknown
 		}
-		s.entries, rest = append(s.entries, entry{binary.BigEndian.Uint32([]byte(rest[:entrySize-1])), verdict}), rest[entrySize:]
+		s.entries = append(s.entries, entry{binary.BigEndian.Uint32([]byte(rest[:entrySize-1])), verdict})
+		rest = rest[entrySize:]
 	}
 	s.outage.Text = plaintext.Line(rest[:min(len(rest), maxOutage)])
 	if parts := strings.SplitN(plaintext.Line(cause), " ", 3); len(parts) == 3 && rest != "" {
-		s.outage.Kind, s.outage.Node, s.outage.Name = levels.OutageKind(parts[0]), levels.NodeID(parts[1]), parts[2]
+		s.outage.Kind = levels.OutageKind(parts[0])
+		s.outage.Node = levels.NodeID(parts[1])
+		s.outage.Name = parts[2]
 		s.outage.IsWait = data[0]&flagWait != 0
 	}
 

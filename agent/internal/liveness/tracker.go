@@ -84,7 +84,8 @@ func (p *peer) current(now election.Instant, c *config.Config) Verdict {
 // judge sets the verdict, and reports whether it is another one.
 func (p *peer) judge(now election.Instant, c *config.Config, verdict Verdict) (hasChanged bool) {
 	hasChanged = p.current(now, c) != verdict
-	p.verdict, p.judgedAt = verdict, now
+	p.verdict = verdict
+	p.judgedAt = now
 
 	return hasChanged
 }
@@ -145,7 +146,8 @@ func (t *Tracker) NoteSent(now election.Instant, c *config.Config, message *elec
 			hasChanged = t.summarize(now, c)
 			t.sentRound = message.Round
 		}
-		message.Summary, message.SummaryCause = t.sent, t.sentCause
+		message.Summary = t.sent
+		message.SummaryCause = t.sentCause
 	case election.KindProbe:
 		if p := t.peer(message.To); p.isSilent(now, c, minProbes) && p.isAsked(now, c) {
 			hasChanged = p.judge(now, c, Silent)
@@ -155,9 +157,11 @@ func (t *Tracker) NoteSent(now election.Instant, c *config.Config, message *elec
 	}
 	p := t.peer(message.To)
 	if p.unanswered == 0 || !p.isAsked(now, c) {
-		p.unanswered, p.firstAskedAt = 0, now
+		p.unanswered = 0
+		p.firstAskedAt = now
 	}
-	p.unanswered, p.askedAt = p.unanswered+1, now
+	p.unanswered = p.unanswered + 1
+	p.askedAt = now
 
 	return hasChanged
 }
@@ -169,7 +173,8 @@ func (p *peer) isAsked(now election.Instant, c *config.Config) bool {
 
 // summarize judges all nodes for a round of renewals. Voters and eligible nodes come first, because the entries are limited.
 func (t *Tracker) summarize(now election.Instant, c *config.Config) (hasChanged bool) {
-	next, nodes := summary{isComplete: true, outage: t.outage}, c.NodesAndWitness()
+	next := summary{isComplete: true, outage: t.outage}
+	nodes := c.NodesAndWitness()
 	for _, isObserver := range []bool{false, true} {
 		for i := range nodes {
 			node := &nodes[i]
@@ -191,19 +196,24 @@ func (t *Tracker) summarize(now election.Instant, c *config.Config) (hasChanged 
 // NoteReceived records a message of a listed node. master is the master that this node follows. It reports whether a verdict
 // or the outage has changed.
 func (t *Tracker) NoteReceived(now election.Instant, c *config.Config, message *election.Message, master election.NodeID) bool {
-	p, verdict := t.peer(message.From), Answering
+	p := t.peer(message.From)
+	verdict := Answering
 	if message.Readiness.Up {
 		verdict = Up
 	}
-	p.heardAt, p.unanswered = now, 0
+	p.heardAt = now
+	p.unanswered = 0
 	p.wasRenewal = message.From == master && (p.wasRenewal || message.Kind == election.KindRenew)
 	hasChanged := p.judge(now, c, verdict)
 	if message.Kind != election.KindRenew || message.From != master || master == t.master && isLate(message.Serial, t.serial) {
 		return hasChanged
 	}
-	before, hadSummary := t.received.outage, t.hasSummary && t.master == master
-	witness, previous := election.NodeID(c.Witness.Name), t.received
-	t.master, t.serial = master, message.Serial
+	before := t.received.outage
+	hadSummary := t.hasSummary && t.master == master
+	witness := election.NodeID(c.Witness.Name)
+	previous := t.received
+	t.master = master
+	t.serial = message.Serial
 	t.received, t.hasSummary = decodeSummary(message.Summary, message.SummaryCause)
 	t.received.isComplete = t.received.isComplete && message.Hash == c.Hash // else the master may not know a node
 	hasChanged = hasChanged || witness != "" && t.received.verdict(witness) != previous.verdict(witness)
@@ -233,7 +243,8 @@ func (t *Tracker) adoptVerdicts(now election.Instant, c *config.Config) (hasChan
 			p.reportedAt = now
 		}
 		if verdict != Silent || p.heardAt == 0 || now.Sub(p.heardAt) >= silenceTimeout(c) {
-			p.unanswered, p.wasRenewal = 0, false
+			p.unanswered = 0
+			p.wasRenewal = false
 			hasChanged = p.judge(now, c, verdict) || hasChanged
 		}
 	}

@@ -117,7 +117,8 @@ func EncodeResponse(body any, err error) []byte {
 		err = fmt.Errorf("%w: the answer has %d bytes, limit %d", levels.ErrRefused, len(outer.Body), ResponseLimit)
 	}
 	if err != nil {
-		outer.Refusal, outer.Body = encodeError(err), nil
+		outer.Refusal = encodeError(err)
+		outer.Body = nil
 	}
 	text, _ := json.Marshal(outer) // cannot fail: all fields are text
 

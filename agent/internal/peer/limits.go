@@ -51,9 +51,11 @@ func Documents(list []json.RawMessage) []string {
 
 // Fitting returns the first documents that fit into a response. empty is that response without them.
 func Fitting(documents []string, empty string) []json.RawMessage {
-	list, size := []json.RawMessage{}, len(empty)
+	list := []json.RawMessage{}
+	size := len(empty)
 	for _, document := range documents {
-		if size += len(document) + 1; size > ResponseLimit {
+		size += len(document) + 1
+		if size > ResponseLimit {
 			break
 		}
 		list = append(list, json.RawMessage(document))
@@ -70,8 +72,12 @@ func CleanProblems(received []levels.Problem) []levels.Problem {
 	list := slices.Clone(received[:min(len(received), listLimit)])
 	for i := range list {
 		p := &list[i]
-		p.Kind, p.Severity = levels.ProblemKind(Clean(string(p.Kind))), levels.Severity(Clean(string(p.Severity)))
-		p.Node, p.Unit, p.Text, p.Commands = levels.NodeID(Clean(string(p.Node))), Clean(p.Unit), Clean(p.Text), CleanList(p.Commands)
+		p.Kind = levels.ProblemKind(Clean(string(p.Kind)))
+		p.Severity = levels.Severity(Clean(string(p.Severity)))
+		p.Node = levels.NodeID(Clean(string(p.Node)))
+		p.Unit = Clean(p.Unit)
+		p.Text = Clean(p.Text)
+		p.Commands = CleanList(p.Commands)
 	}
 
 	return list

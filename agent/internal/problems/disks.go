@@ -14,7 +14,8 @@ func (r *Registry) ApplyPeerDisks(nodes []levels.NodeView) {
 		if node.Self || node.Witness || !node.Alive || !node.Vote && !node.Eligible {
 			continue
 		}
-		kind, remedy := node.ReportedProblem().Kind, "make /var/lib/cssc writable there"
+		kind := node.ReportedProblem().Kind
+		remedy := "make /var/lib/cssc writable there"
 		if kind == levels.ProblemDiskSlow {
 			remedy = "move its /var/lib/cssc to a faster disk, or raise mastership.lease"
 		} else if kind != levels.ProblemCannotVote {

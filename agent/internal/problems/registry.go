@@ -33,7 +33,8 @@ func (r *Registry) Set(topic string, kind levels.ProblemKind, text string) {
 
 // PutIf sets the problem of a topic if it applies, and clears it otherwise.
 func (r *Registry) PutIf(applies bool, topic string, problem levels.Problem) {
-	if r.Clear(topic); applies {
+	r.Clear(topic)
+	if applies {
 		r.Put(topic, problem)
 	}
 }
@@ -45,7 +46,8 @@ func (r *Registry) SetIf(applies bool, topic string, kind levels.ProblemKind, te
 
 // Check sets the problem of a topic to err, or clears it if err is nil.
 func (r *Registry) Check(topic string, kind levels.ProblemKind, err error) {
-	if r.Clear(topic); err != nil {
+	r.Clear(topic)
+	if err != nil {
 		r.Set(topic, kind, err.Error())
 	}
 }

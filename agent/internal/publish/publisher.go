@@ -96,7 +96,8 @@ func (p *Publisher) Update(now levels.Instant, actions []machine.Action) {
 
 		return
 	}
-	before, next := p.ports.Status.Load(), p.ports.Build()
+	before := p.ports.Status.Load()
+	next := p.ports.Build()
 	p.ports.Journal.LogProblems(before, next)
 	p.ports.Journal.LogDecisions(before, next, now)
 	if before == nil || len(p.notices) > 0 || len(p.waiters) > 0 || !reflect.DeepEqual(withoutTimes(before), withoutTimes(next)) {

@@ -55,7 +55,8 @@ func (s *Systemd) Ping(now levels.Instant) {
 
 // show changes the status line, at once or at LineDeadline.
 func (s *Systemd) show(now levels.Instant, status *levels.Status) {
-	if s.wanted = statusText(status); now >= s.LineDeadline() {
+	s.wanted = statusText(status)
+	if now >= s.LineDeadline() {
 		s.SendLine(now)
 	}
 }
@@ -65,7 +66,8 @@ func (s *Systemd) LineDeadline() levels.Instant { return timers.If(s.wanted != s
 
 // SendLine sends the status line.
 func (s *Systemd) SendLine(now levels.Instant) {
-	s.sent, s.lineAt = s.wanted, now.Add(statusLineInterval)
+	s.sent = s.wanted
+	s.lineAt = now.Add(statusLineInterval)
 	s.Notify("STATUS=" + s.sent)
 }
 

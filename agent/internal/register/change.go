@@ -95,13 +95,15 @@ func (r *Register) update(
 ) (agreed.State, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	write, begin := NewWrite(edit), time.Now()
+	write := NewWrite(edit)
+	begin := time.Now()
 	var request exchangeRequest
 	for {
 		answer, err := exchange(ctx, request)
 		request = exchangeRequest{}
 		if err == nil {
-			value, wasInDoubt := answer.value(), write.IsInDoubt()
+			value := answer.value()
+			wasInDoubt := write.IsInDoubt()
 			data, state, err := write.Next(value)
 			switch {
 			case data == "":

@@ -93,10 +93,12 @@ func (r *Register) exchangeHere(ctx context.Context, request exchangeRequest) (a
 	if old, ok := errors.AsType[*election.OldNodesError](result.err); ok {
 		return answer, OldNodesError(problems.Names(old.Nodes))
 	}
-	if answer.valueResponse = newValueResponse(result.value); result.cannotSave {
+	answer.valueResponse = newValueResponse(result.value)
+	if result.cannotSave {
 		answer.CannotSave = string(r.Self())
 	}
-	if answer.LaggingTwin = string(result.laggingTwin); result.successor != nil {
+	answer.LaggingTwin = string(result.laggingTwin)
+	if result.successor != nil {
 		answer.SilentSuccessor = result.successor.Error()
 	}
 

@@ -105,7 +105,8 @@ func (r *Register) Stored() *agreed.State {
 	if value := r.Election.Machine.Value(); r.decoded == nil || !value.IsSameWrite(r.decodedStamp) {
 		state, err := agreed.Decode(value)
 		r.Problems.Check("cluster state", levels.ProblemStateDamaged, err)
-		r.decoded, r.decodedStamp = &state, value.Stamp
+		r.decoded = &state
+		r.decodedStamp = value.Stamp
 	}
 
 	return r.decoded
@@ -149,7 +150,8 @@ func (r *Register) ownValue() valueResponse {
 }
 
 func (r *Register) add(exchange waitingExchange) {
-	if r.waiting = append(r.waiting, exchange); exchange.data != "" {
+	r.waiting = append(r.waiting, exchange)
+	if exchange.data != "" {
 		r.proposedAt = r.Clock()
 	}
 }
@@ -184,7 +186,8 @@ func (r *Register) serve() {
 		if errors.Is(result.err, election.ErrPending) {
 			return false
 		}
-		result.cannotSave, result.successor = !r.Disk.CanSaveVote(), r.Election.Machine.SilentSuccessor()
+		result.cannotSave = !r.Disk.CanSaveVote()
+		result.successor = r.Election.Machine.SilentSuccessor()
 		result.laggingTwin = r.Election.Machine.TwinWithoutValue()
 		w.reply <- result
 
@@ -199,7 +202,8 @@ func (r *Register) Deadline() levels.Instant {
 
 // Follow answers what waits, and creates the state as soon as every node can store it.
 func (r *Register) Follow(now levels.Instant) {
-	if r.serve(); now < r.Deadline() {
+	r.serve()
+	if now < r.Deadline() {
 		return
 	}
 	if _, err := r.Election.Machine.Read(); err != nil || len(r.Election.Machine.View().NotUpgraded) > 0 {

@@ -69,7 +69,8 @@ func (r *Restart) Deadline() levels.Instant { return min(r.endDeadline(), r.plan
 // Follow begins a planned restart, and ends the wait for the voters in time.
 func (r *Restart) Follow(now levels.Instant) {
 	r.followWait(now)
-	if r.beginPlanned(now); now >= r.endDeadline() {
+	r.beginPlanned(now)
+	if now >= r.endDeadline() {
 		r.Grant()
 	}
 }
@@ -80,7 +81,8 @@ func (r *Restart) RequestGrant() bool {
 	if r.Election.Machine == nil || r.requested {
 		return false
 	}
-	r.requested, r.isExtending = true, false
+	r.requested = true
+	r.isExtending = false
 	switch {
 	case r.role.WaitsForSystemd():
 		r.await(awaitsShutdown, r.Config().Shutdown.Emergency)
@@ -109,7 +111,10 @@ func (r *Restart) askVoters() {
 func (r *Restart) endDeadline() levels.Instant { return timers.If(r.requested, r.endAt) }
 
 // Grant lets the agent end, now or when it is asked to.
-func (r *Restart) Grant() { r.granted, r.isExtending = r.granted || !r.isExtending, false }
+func (r *Restart) Grant() {
+	r.granted = r.granted || !r.isExtending
+	r.isExtending = false
+}
 
 // ExtendLease asks the voters for the long promise of a restart, although the agent continues.
 func (r *Restart) ExtendLease() {

@@ -37,7 +37,8 @@ func (r *Restart) mayBeAsked() bool {
 
 // await sets the time limit of the next step, and keeps systemd's own limit for the stop beyond it.
 func (r *Restart) await(what awaited, limit time.Duration) {
-	r.awaits, r.endAt = what, r.Clock().Add(limit)
+	r.awaits = what
+	r.endAt = r.Clock().Add(limit)
 	r.Systemd.Notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (limit + stepTimeout).Microseconds()))
 }
 
@@ -49,14 +50,17 @@ func (r *Restart) followWait(now levels.Instant) {
 		return
 	case awaitsJob, awaitsMaster:
 	case awaitsHandover:
-		isAtWork, isOver = r.isDemoting() || r.isUndoing(), r.hasHandoverEnded()
+		isAtWork = r.isDemoting() || r.isUndoing()
+		isOver = r.hasHandoverEnded()
 	case awaitsShutdown:
-		isAtWork, isOver = r.role.IsStopAtWork(), r.hasLeft() || r.role.HasMounts() && !r.role.HasLeftovers()
+		isAtWork = r.role.IsStopAtWork()
+		isOver = r.hasLeft() || r.role.HasMounts() && !r.role.HasLeftovers()
 	}
 	if isAtWork || r.wasAtWork {
 		r.await(r.awaits, max(r.endAt.Sub(now), stepTimeout))
 	}
-	if r.wasAtWork = isAtWork; isOver || now >= r.endAt {
+	r.wasAtWork = isAtWork
+	if isOver || now >= r.endAt {
 		r.askVoters()
 	}
 }

@@ -88,7 +88,9 @@ func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Dur
 	ctx, cancel := context.WithTimeout(ctx, limit) // a slow PID 1 needs seconds to list all targets
 	defer cancel()
 	missing, err := units.Unstartable(ctx, []string{q.Marker}) // first, so that the members are not older than the marker
-	if q.HasMarker, q.Err = len(missing) == 0, err; err != nil {
+	q.HasMarker = len(missing) == 0
+	q.Err = err
+	if err != nil {
 		return
 	}
 	if q.Members, q.Err = units.Members(ctx); q.Err == nil && len(q.Expected) > 0 {

@@ -57,12 +57,15 @@ func (s *Schedule) Within(delay time.Duration) { s.at = min(s.at, s.clock().Add(
 func (s *Schedule) WatchClients(units []string, view *levels.View) {
 	now := progress{isSyncing: view.Syncing}
 	if run := view.Run; run != nil {
-		now.run, now.level, now.phase = run.Run, run.Level, run.Phase
+		now.run = run.Run
+		now.level = run.Level
+		now.phase = run.Phase
 	}
 	if slices.ContainsFunc(units, func(unit string) bool { return now != s.progress || !slices.Contains(s.clients, unit) }) {
 		s.Request()
 	}
-	s.clients, s.progress = units, now
+	s.clients = units
+	s.progress = now
 }
 
 // Clients returns the last list of WatchClients.
@@ -79,13 +82,17 @@ func (s *Schedule) NoteChange() {
 
 // Begin reports whether the resync that is due may begin. If another one is in progress, it follows that one.
 func (s *Schedule) Begin() bool {
-	s.isRequested, s.isActive = s.isActive, true
+	s.isRequested = s.isActive
+	s.isActive = true
 
 	return !s.isRequested
 }
 
 // Reset ends the resync in progress and plans the next one.
-func (s *Schedule) Reset(delay time.Duration) { s.isActive, s.at = false, s.clock().Add(delay) }
+func (s *Schedule) Reset(delay time.Duration) {
+	s.isActive = false
+	s.at = s.clock().Add(delay)
+}
 
 // Deadline is the time from which a resync is due.
 func (s *Schedule) Deadline() levels.Instant {

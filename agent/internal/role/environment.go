@@ -46,7 +46,8 @@ func (r *Role) updateEnvironment() {
 	}
 	err := r.files.port.SetEnvironment(wanted.variables())
 	r.Problems.Check("role environment", levels.ProblemStateUnwritable, err)
-	if r.files.environment = wanted; err != nil {
+	r.files.environment = wanted
+	if err != nil {
 		r.files.environment = roleEnvironment{}
 	}
 }

@@ -32,7 +32,8 @@ func (r *Role) IsExitPending() bool { return r.exit.isPending }
 
 // PrepareExit finds out whether systemd has stopped all levels of this master, and if so waits for the master's units.
 func (r *Role) PrepareExit() {
-	m, targets := r.election.Machine, r.Levels.StartedTargets()
+	m := r.election.Machine
+	targets := r.Levels.StartedTargets()
 	lease := m.Lease()
 	isReplaceable := lease.Until != election.Forever && !m.IsPaused() && m.HasCandidate() // without the vote of this node
 	if !r.isIdleMaster() || !isReplaceable || len(targets) < 2 {
@@ -69,7 +70,8 @@ func (r *Role) stopForExit(term election.Term) {
 		}
 
 		return func() {
-			if r.exit.isPending = false; len(running) == 0 {
+			r.exit.isPending = false
+			if len(running) == 0 {
 				r.exit.stoppedTerm = term
 			}
 		}

@@ -73,7 +73,9 @@ func (r *Role) WasGuardFirst() bool { return r.files.wasGuardFirst }
 
 func (r *Role) setDemoting(isDemoting bool) (err error) {
 	if known := r.files.isDemoting; known == nil || *known != isDemoting {
-		if r.files.isDemoting, err = nil, r.files.port.SetDemoting(isDemoting); err == nil {
+		r.files.isDemoting = nil
+		err = r.files.port.SetDemoting(isDemoting)
+		if err == nil {
 			r.files.isDemoting = &isDemoting
 		}
 	}
@@ -83,7 +85,9 @@ func (r *Role) setDemoting(isDemoting bool) (err error) {
 
 func (r *Role) setPrimaries(units []string) (err error) {
 	if known := r.files.primaries; known == nil || !slices.Equal(*known, units) {
-		if r.files.primaries, err = nil, r.files.port.SetPrimaries(units); err == nil {
+		r.files.primaries = nil
+		err = r.files.port.SetPrimaries(units)
+		if err == nil {
 			r.files.primaries = new(units)
 		}
 	}
@@ -120,7 +124,9 @@ func (r *Role) CheckFiles(mustReload bool) {
 	r.files.mustReload = r.files.mustReload || mustReload
 	r.OpenFiles()
 	clear(r.files.exists)
-	r.files.environment, r.files.isDemoting, r.files.primaries = roleEnvironment{}, nil, nil
+	r.files.environment = roleEnvironment{}
+	r.files.isDemoting = nil
+	r.files.primaries = nil
 	r.UpdateFiles()
 	if !r.files.mustReload || r.Tasks.IsRunning(callConditions) {
 		return

@@ -112,11 +112,14 @@ func (r *Role) stopOrder(stop mastership.Stop) (order machine.StopUnits, limit t
 	}
 	switch stop.Manner {
 	case mastership.Kill:
-		order.Kill, limit = true, resync.Timeout
+		order.Kill = true
+		limit = resync.Timeout
 	case mastership.Gently:
-		order.Task, limit = leftoverTask, r.units.TaskTimeout()
+		order.Task = leftoverTask
+		limit = r.units.TaskTimeout()
 	case mastership.Watch:
-		order.Keep, limit = nil, leftoverAlarmDelay
+		order.Keep = nil
+		limit = leftoverAlarmDelay
 	}
 
 	return order, limit
@@ -126,7 +129,8 @@ func (r *Role) stopOrder(stop mastership.Stop) (order machine.StopUnits, limit t
 func (r *Role) endStop(retry, running []string) {
 	r.isStopAtWork = false
 	to, isAwaited := r.EndStop(r.Clock(), retry, running)
-	if r.cancelOutdatedStop(); !isAwaited {
+	r.cancelOutdatedStop()
+	if !isAwaited {
 		return
 	}
 	r.Send() // a decision that has waited for the result precedes the response
@@ -140,9 +144,11 @@ func (r *Role) endStop(retry, running []string) {
 // logFoundRunning reports the master's units that a new agent has found running and has stopped.
 func (r *Role) logFoundRunning(members []levels.Member, wereKilled bool) {
 	units := lists.FilterMap(members, func(m levels.Member) (string, bool) { return m.Unit, m.Outcome == levels.OutcomeDone })
-	message, reason := journal.StrayStopped, "they ran before the agent started; the master starts them again"
+	message := journal.StrayStopped
+	reason := "they ran before the agent started; the master starts them again"
 	if wereKilled {
-		message, reason = journal.MembersKilled, "they are left from a mastership before this start of the agent"
+		message = journal.MembersKilled
+		reason = "they are left from a mastership before this start of the agent"
 	}
 	if len(units) > 0 {
 		r.Journal.Log(message, "reason", reason, "units", fmt.Sprint(units))
@@ -157,7 +163,9 @@ func (r *Role) Services() []levels.ServiceView {
 	}
 	for i := range services {
 		if s := &services[i]; s.State == levels.ServiceFailed && !s.Wanted && s.Target.Group == levels.RoleMaster.String() {
-			s.State, s.Reason, s.Optional = levels.ServiceStopped, "", false
+			s.State = levels.ServiceStopped
+			s.Reason = ""
+			s.Optional = false
 		}
 	}
 

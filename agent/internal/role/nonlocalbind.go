@@ -10,7 +10,8 @@ import (
 // updateNonlocalBind lets services bind an address of their role before its level, while a run or a sync starts them. The setting
 // applies to the whole node, where other programs rely on the error, so it does not stay.
 func (r *Role) updateNonlocalBind() {
-	role, c := r.Levels.StartingRole(), r.Config()
+	role := r.Levels.StartingRole()
+	c := r.Config()
 	for _, family := range []string{"ipv4", "ipv6"} {
 		isWanted := role.Leads() && slices.ContainsFunc(c.Addresses, func(a config.Address) bool {
 			_, isOfRole := a.TargetOf(role)

@@ -135,7 +135,8 @@ func (r *Role) ApplyDecision(decided election.RoleDecided) {
 	r.Journal.Log(journal.RoleDecided, "role", decided.Role, "term", decided.Term, "master", decided.Master,
 		"vice", decided.Vice, "lost", decided.Lost, "reason", decided.Reason)
 	if r.FollowsElection() {
-		if r.Send(); hasEnded && r.IsSettled() {
+		r.Send()
+		if hasEnded && r.IsSettled() {
 			r.prioritizeDecision()
 		}
 	}
@@ -207,7 +208,8 @@ func (r *Role) releaseUnused() {
 // GiveBack gives the role back after its last service has stopped.
 func (r *Role) GiveBack(to levels.NodeID) {
 	answer, isFree := r.Release(r.facts(), to, r.units.MasterMembers())
-	if r.cancelOutdatedStop(); !isFree {
+	r.cancelOutdatedStop()
+	if !isFree {
 		r.Push(answer...)
 
 		return

@@ -14,8 +14,11 @@ import (
 // StartElection creates the machine of the election from what earlier agents have left. hasLeft reports that one of this boot has left
 // the cluster; a node with leftovers does so only after their end.
 func (r *Role) StartElection(vote *election.State, beforeFirstStep func()) (hasLeft bool) {
-	c, now, isRestored := r.Config(), r.LeaseClock(), r.Startup.IsRestored
-	held, self := r.election.PreviousLease(vote, isRestored), election.NodeID(r.Self())
+	c := r.Config()
+	now := r.LeaseClock()
+	isRestored := r.Startup.IsRestored
+	held := r.election.PreviousLease(vote, isRestored)
+	self := election.NodeID(r.Self())
 	r.Restore(r.facts(), mastership.Traces{
 		HasVote: vote != nil, MayHaveLed: vote != nil && (vote.MayHaveLed(self) || isNamedHolder(vote, r.Self())), HadLease: held.Term != 0,
 	})
@@ -29,7 +32,8 @@ func (r *Role) StartElection(vote *election.State, beforeFirstStep func()) (hasL
 		NewVoter: election.VoterID(rand.Uint64() | 1), NewCluster: election.ClusterID(rand.Uint64() | 1), Boot: lease.BootOf(r.Incarnation),
 	}
 	if held.Term != 0 && !hasLeft && (isRestored || c.ClusterOfOne()) { // else the services start again, in a term of their own
-		options.Lease, options.Vice = held, election.NodeID(r.View.Vice)
+		options.Lease = held
+		options.Vice = election.NodeID(r.View.Vice)
 		options.AttendedUntil = r.election.PreviousAttendance()
 		run := r.Levels.Save().Run
 		options.DemoteStarted = own && run != nil && run.LostLease // a planned demote needs renewals until its end

@@ -61,7 +61,8 @@ type Cluster struct {
 
 // Build joins the sources. It is pure.
 func Build(input clusterview.Input) *Cluster {
-	verdict, shown := input.Verdict, clusterview.New(input)
+	verdict := input.Verdict
+	shown := clusterview.New(input)
 	input.Verdict = nil
 	c := &Cluster{View: clusterview.New(input), Election: *input.Election, Nodes: make([]Node, len(shown.Nodes))}
 	c.Takeover = takeover.Cluster{Nodes: c.View.Nodes, Master: input.Self.Master, Vice: input.Self.Vice, Votes: c.View.Votes}

@@ -65,7 +65,10 @@ func (r *Roster) Follow(now levels.Instant) {
 		return
 	}
 	gossip := r.gossip()
-	r.followed, r.followedAt, r.leftAt, r.stillServing = versions, now, r.leftTimes(gossip), map[levels.NodeID]string{}
+	r.followed = versions
+	r.followedAt = now
+	r.leftAt = r.leftTimes(gossip)
+	r.stillServing = map[levels.NodeID]string{}
 	for i := range gossip {
 		if state := &gossip[i]; state.StillServing && state.Alive && state.Node != r.Self() {
 			r.stillServing[state.Node] = state.Problem
@@ -134,7 +137,9 @@ func (r *Roster) Cluster() *Cluster {
 func (r *Roster) Shown(view *levels.View) clusterview.View { return clusterview.New(r.input(view)) }
 
 func (r *Roster) input(view *levels.View) clusterview.Input {
-	c, seen, gossip := r.Config(), r.election.Machine.View(), r.gossip()
+	c := r.Config()
+	seen := r.election.Machine.View()
+	gossip := r.gossip()
 	var pausedMaster levels.NodeID
 	if r.election.Machine.IsPaused() {
 		pausedMaster = r.register.Stored().Pause.Master

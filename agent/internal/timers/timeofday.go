@@ -15,7 +15,8 @@ type TimeOfDay struct {
 // Format returns the time of day at an instant.
 func (t *TimeOfDay) Format(at, now levels.Instant) string {
 	if at != t.at {
-		t.at, t.text = at, time.Now().Add(at.Sub(now)).Format(time.TimeOnly)
+		t.at = at
+		t.text = time.Now().Add(at.Sub(now)).Format(time.TimeOnly)
 	}
 
 	return t.text

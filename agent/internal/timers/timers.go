@@ -63,7 +63,8 @@ func New(kernel *lease.Timer, clock func() levels.Instant, timers []Timer) *Tabl
 	notify := func() { async.Wake(t.Expired) }
 	if kernel == nil {
 		after := time.AfterFunc(time.Hour, notify)
-		t.WakeAt, t.Stop = func(at levels.Instant) { after.Reset(max(0, at.Sub(clock()))) }, func() { after.Stop() }
+		t.WakeAt = func(at levels.Instant) { after.Reset(max(0, at.Sub(clock()))) }
+		t.Stop = func() { after.Stop() }
 
 		return t
 	}

@@ -89,7 +89,8 @@ func New(c *core.Core, units port.Units, hasLease func() bool) *Units {
 
 // Start runs an order as a task. The guards may delay it, or fail it with an error.
 func (u *Units) Start(order machine.StartUnits, guards []func(context.Context) error) {
-	delay, known := u.delayStart(order.Target), u.Members[order.Target]
+	delay := u.delayStart(order.Target)
+	known := u.Members[order.Target]
 	u.runUnitTask(order.Task, false, order.Target, order.Units, func(ctx context.Context) ([]levels.Member, error) {
 		if !delay.waitDelay(ctx) {
 			return nil, context.Cause(ctx)
@@ -149,7 +150,8 @@ func (u *Units) LeaveToSystemd() {
 
 // SetMembers records what systemd has listed.
 func (u *Units) SetMembers(members map[levels.Target][]string, missing []levels.Member) {
-	u.Members, u.Missing = members, missing
+	u.Members = members
+	u.Missing = missing
 }
 
 // ObserveReload tells the machine when a daemon-reload begins or ends.
@@ -274,7 +276,8 @@ func (u *Units) runUnitTask(
 	var before, after chan struct{}
 	if target.Plain && len(named) == 0 {
 		// The machine does not wait for an empty target, so its start and its stop must run in order.
-		before, after = u.LastEmptyTarget, make(chan struct{})
+		before = u.LastEmptyTarget
+		after = make(chan struct{})
 		u.LastEmptyTarget = after
 	}
 	timeout := u.TaskTimeout()
@@ -292,7 +295,8 @@ func (u *Units) runUnitTask(
 		defer stop()
 		members, err := do(ctx)
 		if errors.Is(context.Cause(given), errLeftToSystemd) {
-			members, err = skipped(named), nil
+			members = skipped(named)
+			err = nil
 		}
 
 		return func() {

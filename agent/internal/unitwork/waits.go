@@ -49,10 +49,12 @@ func (u *Units) watchProgress(ctx context.Context, id levels.TaskID, isStop bool
 		if begun := slices.Concat(progress.InTime, progress.Overdue); len(begun) > 0 {
 			now.Unit = begun[0]
 		} else if len(progress.Queued) > 0 { // the finished units of a stop come first
-			now.Unit, now.IsQueued = progress.Queued[len(progress.Queued)-1], true
+			now.Unit = progress.Queued[len(progress.Queued)-1]
+			now.IsQueued = true
 		}
 		u.Tasks.Send(ctx, func() {
-			u.waits[id], progress.HasLease = now, u.hasLease()
+			u.waits[id] = now
+			progress.HasLease = u.hasLease()
 			u.Push(progress)
 		})
 	})

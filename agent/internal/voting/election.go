@@ -50,9 +50,12 @@ func New(c *core.Core, records Records, step func(election.Event) error) *Electi
 
 // Start creates the machine, with the leases of the vice and the successor that an earlier agent has left.
 func (e *Election) Start(options election.Options) {
-	options.ViceLease, options.FenceRight = e.savedLease(e.records.Vice), e.savedLease(e.records.FenceRight)
-	e.sentReadiness.Readiness, e.serving = options.Readiness, options.Serving || options.Lease.Term != 0
-	e.Machine, e.acquaintedAt = election.New(options), options.Now.Add(2*options.Config.Lease)
+	options.ViceLease = e.savedLease(e.records.Vice)
+	options.FenceRight = e.savedLease(e.records.FenceRight)
+	e.sentReadiness.Readiness = options.Readiness
+	e.serving = options.Serving || options.Lease.Term != 0
+	e.Machine = election.New(options)
+	e.acquaintedAt = options.Now.Add(2 * options.Config.Lease)
 }
 
 // Ignores reports whether the event is a message of another cluster than Target.
@@ -105,7 +108,9 @@ func (e *Election) followSave(event election.Event, savesAgain bool) {
 		for _, waiter := range e.afterSave {
 			waiter <- isSaved
 		}
-		e.isSaving, e.isUnsaved, e.afterSave = false, hasFailed, nil
+		e.isSaving = false
+		e.isUnsaved = hasFailed
+		e.afterSave = nil
 	}
 	e.isSaving = e.isSaving || savesAgain
 }
@@ -143,7 +148,8 @@ func (e *Election) SendLeft(left []levels.NodeID) {
 // SendVice reports when the units of the vice have stopped.
 func (e *Election) SendVice(mayRun bool) {
 	hasStopped := e.vice && !mayRun
-	if e.vice = mayRun; hasStopped {
+	e.vice = mayRun
+	if hasStopped {
 		_ = e.Step(election.ViceStopped{})
 	}
 }

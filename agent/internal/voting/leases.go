@@ -71,14 +71,18 @@ func (e *Election) recordLease() {
 	next := lease.Record{Boot: lease.BootOf(e.Incarnation), SelfFence: c.Mastership.SelfFence == "reboot", Until: int64(c.Mastership.Lease)}
 	switch {
 	case held.Term != 0:
-		next.Held, next.Term = true, uint64(held.Term)
-		next.From, next.Until, next.KillAt = int64(held.From), int64(held.Until), int64(e.Machine.AttendedUntil())
+		next.Held = true
+		next.Term = uint64(held.Term)
+		next.From = int64(held.From)
+		next.Until = int64(held.Until)
+		next.KillAt = int64(e.Machine.AttendedUntil())
 		if held.Until != election.Forever {
 			next.KillAt = int64(held.Until) - int64(e.Machine.KillMargin())/2
 		}
 	case e.serving:
 		if last, err := e.records.Master.Last(); err == nil && last.Held && last.KillAt > int64(e.Now) {
-			last.KillAt, last.Until = int64(e.Now), int64(e.Now)
+			last.KillAt = int64(e.Now)
+			last.Until = int64(e.Now)
 			e.records.Master.Write(last)
 		}
 
@@ -94,8 +98,11 @@ func (e *Election) recordOtherLease(to Record, held election.Lease, killAt elect
 	}
 	next := lease.Record{Boot: lease.BootOf(e.Incarnation)}
 	if held.Term != 0 {
-		next.Held, next.Term = true, uint64(held.Term)
-		next.From, next.Until, next.KillAt = int64(held.From), int64(held.Until), int64(killAt)
+		next.Held = true
+		next.Term = uint64(held.Term)
+		next.From = int64(held.From)
+		next.Until = int64(held.Until)
+		next.KillAt = int64(killAt)
 	}
 	writeIfNew(to, next)
 }
@@ -108,7 +115,8 @@ func (e *Election) RecordExit() {
 	}
 	record, err := e.records.Master.Last()
 	if exit := e.Machine.Exit(record.SelfFence || e.Config().Mastership.Watchdog != ""); err == nil && exit.StopAt != 0 {
-		record.StopAt, record.MayOutlast = int64(exit.StopAt.Add(e.Machine.KillMargin()/2)), exit.MayOutlast
+		record.StopAt = int64(exit.StopAt.Add(e.Machine.KillMargin() / 2))
+		record.MayOutlast = exit.MayOutlast
 		e.records.Master.Write(record)
 	}
 }
@@ -125,7 +133,8 @@ func (e *Election) IsLate() bool {
 
 func writeIfNew(record Record, next lease.Record) {
 	last, err := record.Last()
-	last.Seq, last.PID = 0, 0
+	last.Seq = 0
+	last.PID = 0
 	if err != nil || last != next {
 		record.Write(next)
 	}

@@ -66,7 +66,8 @@ func (g *guests) look(group process.Group) {
 		if len(fields) <= childFaults {
 			delete(g.reaped, dir)
 		} else if fields[childFaults] != before {
-			g.reaped[dir], hasReaped = fields[childFaults], true
+			g.reaped[dir] = fields[childFaults]
+			hasReaped = true
 		}
 	}
 	pids, _ := group.Processes()
@@ -114,7 +115,8 @@ func (w *Watch) beginGuests() {
 }
 
 func (w *Watch) isWrittenByGuest(info fs.FileInfo) bool {
-	at, g := changeTime(info), &w.guests
+	at := changeTime(info)
+	g := &w.guests
 	if g.hasLogins {
 		return owner(info) >= firstPerson
 	}

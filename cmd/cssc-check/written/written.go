@@ -98,16 +98,19 @@ func (q *queue) isEmpty() bool { return len(q.steps)+len(q.urgent) == 0 }
 
 func (q *queue) pop() (step func() int) {
 	if last := len(q.urgent) - 1; last >= 0 {
-		step, q.urgent = q.urgent[last], q.urgent[:last]
+		step = q.urgent[last]
+		q.urgent = q.urgent[:last]
 	} else {
-		step, q.steps = q.steps[0], q.steps[1:]
+		step = q.steps[0]
+		q.steps = q.steps[1:]
 	}
 
 	return step
 }
 
 func (q *queue) run(ctx context.Context, budget int) {
-	for q.debt -= budget; q.debt < 0 && !q.isEmpty() && ctx.Err() == nil; {
+	q.debt -= budget
+	for q.debt < 0 && !q.isEmpty() && ctx.Err() == nil {
 		cost := q.pop()()
 		q.debt += cost
 	}
@@ -116,11 +119,14 @@ func (q *queue) run(ctx context.Context, budget int) {
 
 // Look continues the search by a bounded amount of work. With isFull it begins anew, and goes through all but the largest folders.
 func (w *Watch) Look(ctx context.Context, order checkwire.DataOrder, isFull bool) (checkwire.DataResult, error) {
-	before, usedBefore := w.runs, w.cpuTime
+	before := w.runs
+	usedBefore := w.cpuTime
 	w.findGroup()
 	isRestarted := !slices.Equal(before, w.runs) || w.unit.IsPreparing
 	isNew := isFull || isRestarted || time.Since(w.readAt) >= settingsInterval
-	w.order, w.node.Folders, w.node.Pools = order, order.Folders, order.Pools
+	w.order = order
+	w.node.Folders = order.Folders
+	w.node.Pools = order.Pools
 	if isNew {
 		if err := w.readSettings(ctx); err != nil || w.unit.IsPreparing {
 			return checkwire.DataResult{}, err
@@ -139,7 +145,10 @@ func (w *Watch) Look(ctx context.Context, order checkwire.DataOrder, isFull bool
 	}
 	budget := min(idleSteps+int(max(w.cpuTime-usedBefore, 0)/stepTime), busySteps)
 	if isFull || isRestarted {
-		budget, w.open, w.changed, w.result = fullSteps, queue{}, queue{}, checkwire.DataResult{}
+		budget = fullSteps
+		w.open = queue{}
+		w.changed = queue{}
+		w.result = checkwire.DataResult{}
 		w.guests.isDue = w.guests.hasAny
 	}
 	w.search(ctx, budget, isNew)
@@ -156,7 +165,9 @@ func (w *Watch) Look(ctx context.Context, order checkwire.DataOrder, isFull bool
 func (w *Watch) isOfFormerRun() bool { return !w.since.Equal(w.nextSince) }
 
 func (w *Watch) search(ctx context.Context, budget int, isNew bool) {
-	w.result.File, w.result.ReadsTerm, w.candidates = "", w.unit.ReadsTerm, nil
+	w.result.File = ""
+	w.result.ReadsTerm = w.unit.ReadsTerm
+	w.candidates = nil
 	beginsBoth := w.open.isEmpty() && w.changed.isEmpty()
 	users := len(w.users) + len(w.groups)
 	if w.open.isEmpty() && !w.isQuiet {
@@ -182,11 +193,13 @@ func (w *Watch) search(ctx context.Context, budget int, isNew bool) {
 }
 
 func (w *Watch) findGroup() {
-	w.group, w.runs = process.Group{}, nil
+	w.group = process.Group{}
+	w.runs = nil
 	for _, folder := range w.unit.Groups {
 		var info syscall.Stat_t
 		if syscall.Stat(folder, &info) == nil && info.Nlink == 2 { // it has no group below it, so its files need not be listed
-			w.group[info.Ino], w.runs = folder, append(w.runs, info.Ino)
+			w.runs = append(w.runs, info.Ino)
+			w.group[info.Ino] = folder
 
 			continue
 		}
@@ -264,7 +277,8 @@ func (w *Watch) findUserFolders() {
 	left := busySteps
 	var visit func(folder string, depth int)
 	visit = func(folder string, depth int) {
-		if left--; left < 0 || !localdata.MayHaveData(folder) || w.node.StorageOf(folder) != localdata.Local {
+		left--
+		if left < 0 || !localdata.MayHaveData(folder) || w.node.StorageOf(folder) != localdata.Local {
 			return
 		}
 		if info, err := os.Lstat(folder); err == nil && (info.IsDir() || info.Mode().IsRegular()) && isTheirs(info) {
@@ -283,15 +297,19 @@ func (w *Watch) findUserFolders() {
 // resolve follows symbolic links, but touches no storage that moves: that could hang, or keep it from being unmounted.
 func (w *Watch) resolve(path string) string {
 	const maxLinks = 16
-	resolved, rest := "/", strings.Split(path, "/")
+	resolved := "/"
+	rest := strings.Split(path, "/")
 	for links := 0; len(rest) > 0 && links < maxLinks; {
 		parent := resolved
-		resolved, rest = filepath.Join(parent, rest[0]), rest[1:]
+		resolved = filepath.Join(parent, rest[0])
+		rest = rest[1:]
 		if w.node.StorageOf(resolved) == localdata.Moving {
 			break
 		}
 		if target, err := os.Readlink(resolved); err == nil {
-			links, resolved, rest = links+1, parent, append(strings.Split(target, "/"), rest...)
+			links = links + 1
+			resolved = parent
+			rest = append(strings.Split(target, "/"), rest...)
 			if filepath.IsAbs(target) {
 				resolved = "/"
 			}
@@ -310,7 +328,8 @@ func (w *Watch) addCandidate(path string) {
 	if len(w.candidates) < maxCandidates {
 		w.candidates = append(w.candidates, path)
 	} else {
-		w.open, w.changed = queue{}, queue{}
+		w.open = queue{}
+		w.changed = queue{}
 	}
 }
 

@@ -43,7 +43,9 @@ type Machine struct {
 // Next returns the action that the facts call for.
 func (m *Machine) Next(now time.Duration, facts Facts) Action {
 	if facts.Term != m.facts.Term {
-		m.isAlone, m.set, m.isPromoting = false, nil, false
+		m.isAlone = false
+		m.set = nil
+		m.isPromoting = false
 	}
 	if !facts.IsDiskBusy || facts.DiskProgress != m.facts.DiskProgress {
 		m.workedAt = now
@@ -51,7 +53,8 @@ func (m *Machine) Next(now time.Duration, facts Facts) Action {
 	if facts.IsDataChosen {
 		m.chosenIn = facts.Term
 	}
-	m.now, m.facts = now, facts
+	m.now = now
+	m.facts = facts
 	if facts.Link == LinkUp {
 		m.connects = 0
 	}
@@ -271,17 +274,23 @@ func (m *Machine) Done(now time.Duration, action Action, result Result) {
 	}
 	switch action { //nolint:exhaustive // the others show in the facts
 	case Read:
-		if m.notBefore[Read] = now + retryPause; !result.HasFailed {
+		m.notBefore[Read] = now + retryPause
+		if !result.HasFailed {
 			m.set = &result.Set
 		}
 	case Add:
-		m.isAlone, m.set, m.changedAt = false, nil, now
+		m.isAlone = false
+		m.set = nil
+		m.changedAt = now
 	case Remove:
-		if m.isAlone, m.changedAt = !result.HasFailed, now; m.isAlone {
+		m.isAlone = !result.HasFailed
+		m.changedAt = now
+		if m.isAlone {
 			m.set = &Set{HasSelf: true}
 		}
 	case Connect, ConnectAndYield:
-		if m.connects++; m.connects > maxRefusals {
+		m.connects++
+		if m.connects > maxRefusals {
 			now += refusedPause
 		}
 		m.notBefore[Connect] = now + repeatPause

@@ -81,7 +81,8 @@ func (m *Machine) startStandby() {
 
 // inspected drops the plan to follow if the data are a primary's, because somebody may have promoted the standby since.
 func (m *Machine) inspected(data *Data) {
-	if m.data = data; data.State == DataPrimary && m.follower.plan.Kind == StartStandby {
+	m.data = data
+	if data.State == DataPrimary && m.follower.plan.Kind == StartStandby {
 		m.follower.plan = Action{}
 	}
 }
@@ -95,7 +96,8 @@ func (m *Machine) probe() bool {
 	if m.view.Master == "" || m.view.Master == m.view.Self || !m.isDue(m.follower.probeAt) {
 		return false
 	}
-	if m.follower.probeAt = m.now + probeInterval; m.server != nil {
+	m.follower.probeAt = m.now + probeInterval
+	if m.server != nil {
 		m.server.askedAt = m.now
 	}
 	m.run(Action{Kind: Probe, Node: m.view.Master, Term: m.view.Term})
@@ -104,16 +106,21 @@ func (m *Machine) probe() bool {
 }
 
 func (m *Machine) sampledStandby() {
-	f, sample := &m.follower, m.server.sample
+	f := &m.follower
+	sample := m.server.sample
 	if sample.Position != f.replayed || f.replayedAt == 0 {
-		f.replayed, f.replayedAt = sample.Position, m.now
+		f.replayed = sample.Position
+		f.replayedAt = m.now
 	}
 	m.judgeFreshness()
 	if sample.IsStreaming {
 		f.obstacle = ""
 	}
 	if sample.IsStreaming && (m.isMember(m.view.Self) || m.config.IsExcluded && m.now < m.server.until) {
-		f.hasRewound, f.hasCopied, f.repairFailure, f.repairDelay = false, false, "", 0
+		f.hasRewound = false
+		f.hasCopied = false
+		f.repairFailure = ""
+		f.repairDelay = 0
 	}
 }
 
@@ -141,7 +148,9 @@ func (m *Machine) probed(task Action, result Finished) {
 	if plan.Kind != StartStandby && m.follower.obstacle != "" && m.data.State != DataMissing {
 		return
 	}
-	plan.Node, plan.Term, plan.Timeline = task.Node, task.Term, result.Source.Position.Timeline
+	plan.Node = task.Node
+	plan.Term = task.Term
+	plan.Timeline = result.Source.Position.Timeline
 	plan.Settings = Settings{Upstream: task.Node, Origin: result.Source.Origin}
 	m.follower.plan = plan
 	if plan.Kind == StartStandby {
@@ -206,16 +215,23 @@ func (m *Machine) discard(mayRewind bool, fork Position) Action {
 
 func (m *Machine) repaired(task Action, failure string) {
 	f := &m.follower
-	m.data, f.replayedAt, f.repairFailure = nil, 0, failure
+	m.data = nil
+	f.replayedAt = 0
+	f.repairFailure = failure
 	if failure != "" && task.Kind == Rewind {
 		f.failedRewinds++
 	}
 	if failure != "" {
 		f.repairDelay = min(max(2*f.repairDelay, minRepairDelay), maxRepairDelay)
-		f.plan, f.probeAt = Action{}, m.now+f.repairDelay
+		f.plan = Action{}
+		f.probeAt = m.now + f.repairDelay
 
 		return
 	}
-	f.plan.Kind, f.failedStarts, f.failedRewinds, f.repairDelay = StartStandby, 0, 0, 0
-	f.hasRewound, f.hasCopied = task.Kind == Rewind, task.Kind == Copy
+	f.plan.Kind = StartStandby
+	f.failedStarts = 0
+	f.failedRewinds = 0
+	f.repairDelay = 0
+	f.hasRewound = task.Kind == Rewind
+	f.hasCopied = task.Kind == Copy
 }

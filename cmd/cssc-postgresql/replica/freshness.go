@@ -39,7 +39,8 @@ func (m *Machine) CurrentUntil() time.Duration {
 
 // peek asks for the primary's position when that is due.
 func (m *Machine) peek() {
-	s, interval := m.server, m.config.MaxReadLag/peeksPerLag
+	s := m.server
+	interval := m.config.MaxReadLag / peeksPerLag
 	if m.now >= s.until {
 		interval = min(interval, time.Second)
 	}
@@ -82,7 +83,8 @@ func (m *Machine) notePosition(task Action, source *Source) {
 		return
 	}
 	if s.term != task.Term && source.Local.Timeline == source.Position.Timeline {
-		s.term, s.marks = task.Term, nil
+		s.term = task.Term
+		s.marks = nil
 	}
 	if s.term == task.Term {
 		s.marks = append(s.marks, mark{s.askedAt, source.Position.LSN})
@@ -93,7 +95,8 @@ func (m *Machine) notePosition(task Action, source *Source) {
 // judgeFreshness lets a stale standby return only at half the limit, so that one near it does not come and go. A current one
 // stays so while its replay only waits for a reader, who would otherwise lose the address in the middle of a report.
 func (m *Machine) judgeFreshness() {
-	s, limit := m.server, m.config.MaxReadLag
+	s := m.server
+	limit := m.config.MaxReadLag
 	if s.sample == nil || len(s.marks) == 0 {
 		return
 	}

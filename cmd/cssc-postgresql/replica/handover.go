@@ -39,10 +39,12 @@ type handover struct {
 
 // prepareHandover refuses a successor that does not follow. A primary that has failed hands over in any case.
 func (m *Machine) prepareHandover() {
-	h, name := &m.handover, m.view.Successor
+	h := &m.handover
+	name := m.view.Successor
 	p := m.leader.peer(name)
 	isHealthy := m.leads() && m.server != nil && m.server.mayBePrimary && m.Problem() == ""
-	if h.isFinal = isHealthy && m.view.IsShutdown; p == nil || !isHealthy {
+	h.isFinal = isHealthy && m.view.IsShutdown
+	if p == nil || !isHealthy {
 		m.answer("")
 
 		return
@@ -75,7 +77,9 @@ func (m *Machine) prepareHandover() {
 func (m *Machine) terminated() {
 	hasServed := m.leads() && m.leader.term == m.view.Term && m.leader.position != 0
 	m.handover = handover{isFinal: m.handover.isFinal && m.call == CallDemote || hasServed && m.Problem() == ""}
-	m.task, m.call, m.retryAt = Action{}, CallDemote, 0
+	m.task = Action{}
+	m.call = CallDemote
+	m.retryAt = 0
 	m.permit = max(m.permit, m.view.Term)
 	m.resigned = m.permit
 }
@@ -130,5 +134,6 @@ func (m *Machine) confirmed(node string, at LSN) {
 	if m.handover.confirmed == nil {
 		m.handover.confirmed = map[string]LSN{}
 	}
-	m.handover.confirmed[node], m.handover.lastAsked = at, node
+	m.handover.lastAsked = node
+	m.handover.confirmed[node] = at
 }

@@ -106,7 +106,8 @@ func historyToTake(source *Source) History {
 // tookHistory does not repeat a task that has failed, because the stream brings most histories too.
 func (m *Machine) tookHistory(task Action, result Finished) {
 	if m.server != nil {
-		m.server.history, m.server.wasMisled = task.History, result.WasMisled
+		m.server.history = task.History
+		m.server.wasMisled = result.WasMisled
 		m.follower.replayedAt = m.now
 	}
 }

@@ -78,17 +78,22 @@ func (s *Sample) confirmed(standby Standby) LSN {
 }
 
 func (l *link) update(standby Standby, sample *Sample, now time.Duration) {
-	l.Standby, l.confirmed, l.wasConnected = standby, sample.confirmed(standby), true
+	l.Standby = standby
+	l.confirmed = sample.confirmed(standby)
+	l.wasConnected = true
 	if l.confirmed >= l.awaited {
-		l.awaited, l.awaitedAt = sample.Position, now
+		l.awaited = sample.Position
+		l.awaitedAt = now
 	}
 	if standby.Replayed >= l.unreplayed {
-		l.unreplayed, l.unreplayedAt = standby.Flushed, now
+		l.unreplayed = standby.Flushed
+		l.unreplayedAt = now
 	}
 }
 
 func (l *leader) forgetServer() {
-	l.isPromoting, l.position = false, 0
+	l.isPromoting = false
+	l.position = 0
 	for _, p := range l.peers {
 		p.link = link{}
 	}
@@ -97,7 +102,8 @@ func (l *leader) forgetServer() {
 // forgetDoubts keeps a fault of the primary from counting against the standbys.
 func (l *leader) forgetDoubts() {
 	for _, p := range l.peers {
-		p.doubtedAt, p.awaited = 0, 0
+		p.doubtedAt = 0
+		p.awaited = 0
 	}
 }
 
@@ -119,7 +125,8 @@ func (l *leader) written(task Action, hasFailed bool, now time.Duration) {
 			p.isLost = true
 		case hasFailed:
 		case task.Kind == Add:
-			p.isMember, p.agreedAt = true, now
+			p.isMember = true
+			p.agreedAt = now
 		default:
 			*p = peer{name: name, agreedAt: now}
 		}
@@ -130,7 +137,8 @@ func (m *Machine) lead() {
 	if m.leader.term != m.view.Term {
 		m.leader = leader{term: m.view.Term, since: m.now, committedAt: m.now, hasBarrier: m.leader.hasBarrier}
 		m.leader.formerMembers = slices.DeleteFunc(slices.Clone(m.view.Members), func(name string) bool { return name == m.view.Self })
-		m.follower, m.handover.holdUntil = follower{}, 0
+		m.follower = follower{}
+		m.handover.holdUntil = 0
 	}
 	m.updatePeers()
 	switch s := m.server; {
@@ -211,7 +219,9 @@ func (m *Machine) updatePeers() {
 		case m.isMember(p.name) == p.isMember || p.mayBeMember && !p.isMember:
 			p.agreedAt = m.now
 		case m.now-p.agreedAt >= viewDelay: // the agent or an operator has changed the set
-			p.mayBeMember, p.isMember, p.isLost = true, false, true
+			p.mayBeMember = true
+			p.isMember = false
+			p.isLost = true
 		}
 	}
 }
@@ -223,7 +233,8 @@ func (m *Machine) promote() {
 
 		return
 	}
-	m.server.mayBePrimary, m.server.busySince = true, m.now
+	m.server.mayBePrimary = true
+	m.server.busySince = m.now
 	mayLack := m.data.Origin.IsAsynchronous || m.data.Origin.Overrides != m.view.Overrides
 	m.run(Action{Kind: Promote, Nodes: m.leader.formerMembers, MayLackCommits: mayLack})
 }
@@ -231,7 +242,8 @@ func (m *Machine) promote() {
 func (m *Machine) remove(nodes []string, reason string) {
 	for _, name := range nodes {
 		p := m.leader.peer(name)
-		p.isMember, p.isLost = false, true
+		p.isMember = false
+		p.isLost = true
 	}
 	m.run(Action{Kind: Remove, Term: m.leader.term, Nodes: nodes, Reason: reason})
 }
@@ -316,7 +328,8 @@ func (m *Machine) beginBarrier() {
 		isNeeded = isNeeded || p.isInBarrier
 	}
 	if isNeeded && m.isDue(m.handover.barrierAt) {
-		m.leader.hasBarrier, m.handover.isInBarrier = true, m.call == CallPrepare
+		m.leader.hasBarrier = true
+		m.handover.isInBarrier = m.call == CallPrepare
 		m.out = append(m.out, Action{Kind: Barrier, Settings: *m.server.settings})
 	}
 }
@@ -324,22 +337,26 @@ func (m *Machine) beginBarrier() {
 func (m *Machine) barrierPassed(result Finished) {
 	m.leader.hasBarrier = false
 	if result.Failure != "" {
-		m.handover.barrierAt, m.lastFailure = m.now+retryDelay, result.Failure
+		m.handover.barrierAt = m.now + retryDelay
+		m.lastFailure = result.Failure
 		result.Position = 0
 	}
 	for _, p := range m.leader.peers {
 		if p.isInBarrier {
-			p.required, p.isInBarrier = result.Position, false
+			p.required = result.Position
+			p.isInBarrier = false
 		}
 	}
 	if m.handover.isInBarrier {
-		m.handover.required, m.handover.requiredAt = max(result.Position, m.leader.position), m.now
+		m.handover.required = max(result.Position, m.leader.position)
+		m.handover.requiredAt = m.now
 	}
 	m.handover.isInBarrier = false
 }
 
 func (m *Machine) sampledPrimary(hasWritten bool) {
-	l, sample := &m.leader, m.server.sample
+	l := &m.leader
+	sample := m.server.sample
 	if hasWritten {
 		l.heartbeatAt = m.now + heartbeatInterval
 	}
@@ -363,7 +380,10 @@ func (m *Machine) sampledPrimary(hasWritten bool) {
 	for _, p := range l.peers {
 		switch {
 		case hasWritten && m.hasFallenBehind(p) && !m.isLastStandby(p):
-			p.isLost, p.isJoining, p.isInBarrier, p.required = p.mayBeMember, false, false, 0
+			p.isLost = p.mayBeMember
+			p.isJoining = false
+			p.isInBarrier = false
+			p.required = 0
 		case p.isConnected && !p.isLost && l.position != 0 && p.confirmed >= l.position && !m.hasFallenBehind(p):
 			p.isJoining = true
 		}

@@ -98,7 +98,9 @@ func (m *Machine) Wake() time.Duration { return m.wake }
 
 // Step applies an event. now is the time on a monotonic clock.
 func (m *Machine) Step(now time.Duration, event Event) []Action {
-	m.now, m.wake, m.out = now, Never, nil
+	m.now = now
+	m.wake = Never
+	m.out = nil
 	switch event := event.(type) {
 	case View:
 		event.Overrides = max(event.Overrides, m.view.Overrides) // a starting agent may not show the set yet
@@ -129,17 +131,23 @@ func (m *Machine) Step(now time.Duration, event Event) []Action {
 }
 
 func (m *Machine) called(event Called) {
-	m.call, m.calledAt, m.retryAt = event.Call, m.now, 0
+	m.call = event.Call
+	m.calledAt = m.now
+	m.retryAt = 0
 	switch event.Call {
 	case CallPromote:
-		m.permit, m.resigned, m.handover = event.Term, 0, handover{}
+		m.permit = event.Term
+		m.resigned = 0
+		m.handover = handover{}
 		m.fault = "" // only a new failure fails the promote
 		m.leader.committedAt = m.now
 		if m.server == nil {
 			m.data = nil
 		}
 		if m.server != nil && !m.server.mayBePrimary {
-			m.server.sample, m.server.sampledAt, m.server.admitsNoSession = nil, 0, false
+			m.server.sample = nil
+			m.server.sampledAt = 0
+			m.server.admitsNoSession = false
 		}
 	case CallPrepare:
 		m.handover = handover{}
@@ -147,7 +155,8 @@ func (m *Machine) called(event Called) {
 		// The standby has all that was confirmed, and a shutdown would wait for the same disk as the commits.
 		if m.outage() != "" && m.server != nil && m.isMember(m.view.Successor) && !m.view.IsShutdown {
 			m.server.killReason = "it confirms no commits, and " + m.view.Successor + " takes over"
-			m.server.isStopping, m.handover.successor = true, ""
+			m.server.isStopping = true
+			m.handover.successor = ""
 		}
 		m.permit = max(m.permit, m.view.Term)
 		m.resigned = m.permit
@@ -224,7 +233,8 @@ func (m *Machine) run(task Action) {
 	if task.Kind == StartPrimary || task.Kind == Promote {
 		task.Voter = m.view.Voter
 	}
-	m.task, m.isCanceled = task, false
+	m.task = task
+	m.isCanceled = false
 	m.out = append(m.out, task)
 }
 
@@ -288,7 +298,8 @@ func (m *Machine) exited(event Exited) {
 	if event.IsBeforeRecovery {
 		m.follower.failedStarts = 0
 	}
-	m.server, m.data = nil, nil
+	m.server = nil
+	m.data = nil
 }
 
 func (m *Machine) fail(reason string) {
@@ -306,7 +317,8 @@ func (m *Machine) finished(result Finished) {
 		return
 	}
 	task := m.task
-	if m.task = (Action{}); result.IsAtWork && m.server != nil {
+	m.task = (Action{})
+	if result.IsAtWork && m.server != nil {
 		m.server.workedAt = m.now
 	}
 	if task.Kind == Observe || task.Kind == Heartbeat {
@@ -314,7 +326,8 @@ func (m *Machine) finished(result Finished) {
 
 		return
 	}
-	m.lastFailure, m.hasAskedPrimary = result.Failure, slices.Contains([]Kind{Probe, Peek, Vouch}, task.Kind)
+	m.lastFailure = result.Failure
+	m.hasAskedPrimary = slices.Contains([]Kind{Probe, Peek, Vouch}, task.Kind)
 	if result.Failure != "" && !m.isCanceled && !m.hasAskedPrimary {
 		m.retryAt = max(m.retryAt, m.now+retryDelay)
 	}
@@ -334,7 +347,8 @@ func (m *Machine) applyResult(task Action, result Finished) {
 		if hasFailed {
 			m.exited(Exited{Reason: result.Failure, IsBeforeRecovery: true})
 		} else if m.server != nil { // the preparations may have taken long
-			m.server.busySince, m.server.answeredAt = m.now, m.now
+			m.server.busySince = m.now
+			m.server.answeredAt = m.now
 		}
 	case Configure, Promote:
 		m.changedServer(task, result.Failure)
@@ -342,9 +356,11 @@ func (m *Machine) applyResult(task Action, result Finished) {
 		m.leader.written(task, hasFailed, m.now)
 		m.leader.committedAt = m.now // nobody has asked the server meanwhile
 	case Adopt:
-		m.data, m.retryAt = nil, m.now+retryDelay // the view has yet to show the set
+		m.data = nil
+		m.retryAt = m.now + retryDelay // the view has yet to show the set
 		if !hasFailed {
-			m.leader.since, m.leader.committedAt = m.now, m.now
+			m.leader.since = m.now
+			m.leader.committedAt = m.now
 		}
 	case Probe, Peek:
 		if task.Kind == Probe {
@@ -367,7 +383,8 @@ func (m *Machine) applyResult(task Action, result Finished) {
 // neglect handles a server that has failed at something since a time. It is killed only if it has done no work either. A primary
 // with another member gets twice the time, so that the role moves before a restart could begin a long recovery.
 func (m *Machine) neglect(since time.Duration, failure string) {
-	s, limit := m.server, m.config.HangTimeout
+	s := m.server
+	limit := m.config.HangTimeout
 	if m.leads() && len(m.view.Members) > 1 {
 		limit *= 2
 	}
@@ -388,9 +405,11 @@ func (m *Machine) changedServer(task Action, failure string) {
 		s.failingSince = min(s.failingSince, m.now)
 		m.neglect(s.failingSince, failure)
 	case task.Kind == Promote:
-		s.failingSince, m.leader.isPromoting = Never, true
+		s.failingSince = Never
+		m.leader.isPromoting = true
 	default:
-		s.failingSince, s.settings = Never, &task.Settings
+		s.failingSince = Never
+		s.settings = &task.Settings
 	}
 }
 
@@ -399,25 +418,32 @@ func (m *Machine) sampled(kind Kind, result Finished) {
 	if s == nil || m.isCanceled {
 		return
 	}
-	s.sampledAt, s.sample, s.admitsNoSession = m.now, nil, result.IsBusy || result.IsRefused
+	s.sampledAt = m.now
+	s.sample = nil
+	s.admitsNoSession = result.IsBusy || result.IsRefused
 	if result.Failure == "" || s.admitsNoSession {
-		s.answeredAt, s.delay = m.now, ""
+		s.answeredAt = m.now
+		s.delay = ""
 	}
 	if s.isLocked = result.IsLocked; s.isLocked { // clients need not meet the lock, so only their own waits count
-		s.admitsNoSession, s.delay = true, ""
-		s.answeredAt, m.leader.committedAt = max(s.answeredAt, m.now-result.LongestWait), max(m.leader.committedAt, m.now-result.LongestWait)
+		s.admitsNoSession = true
+		s.delay = ""
+		s.answeredAt = max(s.answeredAt, m.now-result.LongestWait)
+		m.leader.committedAt = max(m.leader.committedAt, m.now-result.LongestWait)
 	}
 	if result.IsRefused && m.outage() == "" { // clients may have other rules
 		m.leader.committedAt = m.now
 	}
-	if s.refusedSince = min(s.refusedSince, m.now); !result.IsRefused {
+	s.refusedSince = min(s.refusedSince, m.now)
+	if !result.IsRefused {
 		s.refusedSince = Never
 	} else if m.now-s.refusedSince >= m.config.HangTimeout {
 		s.fault = "the server refuses this program: " + result.Failure
 	}
 	switch {
 	case result.IsStopRequested:
-		m.staysStopped, s.isStopping = true, true
+		m.staysStopped = true
+		s.isStopping = true
 	case result.IsBroken:
 		s.killReason = result.Failure
 	case result.Failure != "":
@@ -426,7 +452,9 @@ func (m *Machine) sampled(kind Kind, result Finished) {
 	case result.Sample.IsPrimary && !s.mayBePrimary:
 		s.killReason = "the server was promoted by another program"
 	default:
-		s.sample, s.upSince, s.fault = &result.Sample, min(s.upSince, m.now), result.Sample.Fault
+		s.sample = &result.Sample
+		s.upSince = min(s.upSince, m.now)
+		s.fault = result.Sample.Fault
 		m.noteHealth()
 		if result.Sample.IsPrimary {
 			m.sampledPrimary(kind == Heartbeat)
@@ -438,7 +466,8 @@ func (m *Machine) sampled(kind Kind, result Finished) {
 
 func (m *Machine) noteHealth() {
 	if m.now-m.server.upSince >= healthyAfter {
-		m.fault, m.follower.failedStarts = "", 0
+		m.fault = ""
+		m.follower.failedStarts = 0
 	}
 	if m.now-m.server.upSince >= stableAfter {
 		m.failures = 0

@@ -103,7 +103,8 @@ func (m *Machine) Rows() []Row {
 	for _, name := range m.view.Peers {
 		row := Row{Node: name, State: "not connected", Lag: -1}
 		if standby, ok := s.sample.Standbys[name]; ok {
-			row.State, row.Lag = "streaming", int64(s.sample.Position-min(standby.Flushed, s.sample.Position))
+			row.State = "streaming"
+			row.Lag = int64(s.sample.Position - min(standby.Flushed, s.sample.Position))
 		}
 		if p := m.leader.peer(name); p != nil && p.isConnected && m.now-p.unreplayedAt > handoverTimeout && p.Replayed < p.unreplayed {
 			row.Obstacle = "its replay is more than " + handoverTimeout.String() + " behind: it is paused, delayed or slow"

@@ -69,7 +69,8 @@ func New() *App {
 // Silent returns a copy that prints no progress and no result, for a step of a larger command.
 func (a *App) Silent() *App {
 	step := *a
-	step.Out, step.TerminalOut = io.Discard, false
+	step.Out = io.Discard
+	step.TerminalOut = false
 
 	return &step
 }

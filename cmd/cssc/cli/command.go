@@ -41,7 +41,8 @@ func Arguments(cmd *cobra.Command, args []string) error {
 		if name, _, _ := strings.Cut(word, "["); name != "" && i >= len(args) {
 			return Misuse(cmd, strings.TrimRight(name, ".")+" is missing", "usage: "+cmd.UseLine())
 		}
-		if most++; strings.ContainsAny(word, ".…") {
+		most++
+		if strings.ContainsAny(word, ".…") {
 			return nil
 		}
 	}

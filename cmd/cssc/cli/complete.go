@@ -162,7 +162,8 @@ func MemberOffers(status *levels.Status) []Completion {
 func CompleteLevel(a *App, sequences ...levels.Sequence) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
 		before := begun[:strings.LastIndexByte(begun, ',')+1]
-		configured, top := a.Levels(a.Group).Sequences, levels.Level(0)
+		configured := a.Levels(a.Group).Sequences
+		top := levels.Level(0)
 		for _, sequence := range sequences {
 			top = max(top, configured[sequence].LevelRange.Top)
 		}

@@ -140,7 +140,8 @@ func AskGroups[T any](ctx context.Context, a *App, groups []levels.GroupView, as
 		} else if err == nil {
 			answer.Value, err = ask(own, status)
 		}
-		answer.Group, answer.Err = name, own.GroupError(err)
+		answer.Group = name
+		answer.Err = own.GroupError(err)
 
 		return answer
 	})
@@ -204,7 +205,8 @@ func (a *App) FindOwner(ctx context.Context, name string) (isFound bool, _ error
 
 		return hasAny(s, spellings), nil
 	}) {
-		if err = cmp.Or(err, answer.Err); answer.Value {
+		err = cmp.Or(err, answer.Err)
+		if answer.Value {
 			*a = *a.InGroup(answer.Group)
 
 			return true, nil

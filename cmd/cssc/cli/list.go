@@ -104,7 +104,8 @@ func (g *Grid) Add(cells ...string) { g.Rows = append(g.Rows, cells) }
 func (g *Grid) Drop(header string) {
 	at := slices.Index(g.Header, header)
 	without := func(row []string) []string { return slices.Delete(row, at, at+1) }
-	g.Header, g.Rows = without(g.Header), lists.Map(g.Rows, without)
+	g.Header = without(g.Header)
+	g.Rows = lists.Map(g.Rows, without)
 }
 
 // PrintList writes the document with --json, and otherwise the table: aligned on a terminal, and elsewhere

@@ -70,7 +70,8 @@ func (p *Progress) ClearLive() { p.App.Printf("%s", p.eraseLive()) }
 // eraseLive returns the escape sequence that removes the live lines, and forgets them.
 func (p *Progress) eraseLive() (sequence string) {
 	if p.liveLines > 0 {
-		sequence, p.liveLines = fmt.Sprintf("\x1b[%dA\x1b[J", p.liveLines), 0
+		sequence = fmt.Sprintf("\x1b[%dA\x1b[J", p.liveLines)
+		p.liveLines = 0
 	}
 
 	return sequence

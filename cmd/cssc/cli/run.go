@@ -92,7 +92,8 @@ func (a *App) Finish(ctx context.Context, err error) int {
 		hints = []string{"to rejoin the cluster: reboot, or: systemctl start cssc-agent"}
 	}
 	if errors.Is(err, dbusapi.ErrNoAgent) && a.Group != "" && AskBriefly(ctx, a.InGroup("").Status) != nil {
-		text, hints = "group "+a.Group+" has not started on this node", []string{agentJournalHint}
+		text = "group " + a.Group + " has not started on this node"
+		hints = []string{agentJournalHint}
 	}
 	a.PrintError(text, hints...)
 

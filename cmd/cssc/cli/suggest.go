@@ -135,7 +135,8 @@ func flagError(cmd *cobra.Command, err error) error {
 }
 
 func nearestFlag(cmd *cobra.Command, name string) string {
-	best, bestDistance := "", min(3, 1+len(name)/2) // two edits turn any short word into another
+	best := ""
+	bestDistance := min(3, 1+len(name)/2) // two edits turn any short word into another
 	consider := func(flag *pflag.Flag) {
 		if flag.Hidden {
 			return
@@ -145,7 +146,8 @@ func nearestFlag(cmd *cobra.Command, name string) string {
 			distance = 1
 		}
 		if distance < bestDistance {
-			best, bestDistance = flag.Name, distance
+			best = flag.Name
+			bestDistance = distance
 		}
 	}
 	cmd.Flags().VisitAll(consider)

@@ -52,7 +52,10 @@ func ScenarioUp() *levels.Status {
 func ScenarioHeld() *levels.Status {
 	status := ScenarioUp()
 	position := levels.Position{Sequence: levels.Init, Level: 3}
-	status.State, status.Ready, status.MasterReady, status.Reached = levels.StateInitializing, false, false, 2
+	status.State = levels.StateInitializing
+	status.Ready = false
+	status.MasterReady = false
+	status.Reached = 2
 	status.Nodes[0].State = levels.StateInitializing
 	status.Run = &levels.RunView{
 		Run: 7, Sequence: levels.Init, Level: 3, Top: 10, Phase: levels.PhaseHeld,
@@ -80,7 +83,11 @@ func ScenarioHeld() *levels.Status {
 // ScenarioTrouble is a node of three with permanent problems and no master.
 func ScenarioTrouble() *levels.Status {
 	status := ScenarioUp()
-	status.Master, status.Role, status.MasterReady, status.Quorate, status.Headless = "", levels.RoleSpare, false, false, true
+	status.Master = ""
+	status.Role = levels.RoleSpare
+	status.MasterReady = false
+	status.Quorate = false
+	status.Headless = true
 	status.NeedReload = true
 	status.Problems = []string{
 		"the configuration files have changed; to load them: cssc reload",
@@ -88,13 +95,21 @@ func ScenarioTrouble() *levels.Status {
 	}
 	status.LostTargets = []levels.Target{levels.SequenceTarget(levels.Position{Sequence: levels.Init, Level: 5})}
 	status.Nodes = ScenarioCluster().Nodes
-	status.Nodes[0].Role, status.Nodes[0].Self, status.Nodes[0].Heard = levels.RoleSpare, true, 0
-	status.Nodes[1].Role, status.Nodes[1].Self, status.Nodes[1].Alive, status.Nodes[1].Heard = levels.RoleUnknown, false, false,
-		InstantBefore(12*time.Second)
+	status.Nodes[0].Role = levels.RoleSpare
+	status.Nodes[0].Self = true
+	status.Nodes[0].Heard = 0
+	status.Nodes[1].Role = levels.RoleUnknown
+	status.Nodes[1].Self = false
+	status.Nodes[1].Alive = false
+	status.Nodes[1].Heard = InstantBefore(12 * time.Second)
 	status.Nodes[1].Why = "silent"
-	status.Nodes[2].Role, status.Nodes[2].Qualified, status.Nodes[2].Why = levels.RoleOffline, false, "locked; to unlock: cssc unlock n3"
+	status.Nodes[2].Role = levels.RoleOffline
+	status.Nodes[2].Qualified = false
+	status.Nodes[2].Why = "locked; to unlock: cssc unlock n3"
 	status.Nodes[2].Problem = levels.NewProblem(levels.ProblemLocked, status.Nodes[2].Why, "cssc unlock n3").WithNode("n3")
-	status.Election, status.Voters, status.VotersHeard = "following", 4, 3
+	status.Election = "following"
+	status.Voters = 4
+	status.VotersHeard = 3
 
 	return status
 }
@@ -102,7 +117,8 @@ func ScenarioTrouble() *levels.Status {
 // ScenarioEmpty is a node without participants.
 func ScenarioEmpty() *levels.Status {
 	status := ScenarioUp()
-	status.Registrations, status.Members = []levels.Registration{}, []levels.MemberView{}
+	status.Registrations = []levels.Registration{}
+	status.Members = []levels.MemberView{}
 
 	return status
 }
@@ -110,7 +126,11 @@ func ScenarioEmpty() *levels.Status {
 // ScenarioJoining is a node that has no master yet.
 func ScenarioJoining() *levels.Status {
 	status := ScenarioEmpty()
-	status.State, status.Role, status.Master, status.Ready, status.ReachedAny = levels.StateJoining, levels.RoleSpare, "", false, false
+	status.State = levels.StateJoining
+	status.Role = levels.RoleSpare
+	status.Master = ""
+	status.Ready = false
+	status.ReachedAny = false
 	status.Nodes[0].State = levels.StateJoining
 
 	return status
@@ -121,8 +141,13 @@ func ScenarioJoining() *levels.Status {
 func ScenarioCluster() *levels.Status {
 	status := ScenarioUp()
 	const hash = "0123456789abcdef"
-	status.Node, status.Role, status.Vice, status.Term = "n2", levels.RoleVice, "n2", 12
-	status.Election, status.Voters, status.VotersHeard = "following", 4, 4
+	status.Node = "n2"
+	status.Role = levels.RoleVice
+	status.Vice = "n2"
+	status.Term = 12
+	status.Election = "following"
+	status.Voters = 4
+	status.VotersHeard = 4
 	status.Nodes = []levels.NodeView{
 		{Node: "n1", State: levels.StateUp, Role: levels.RoleMaster, Eligible: true, Reached: levels.Last},
 		{Node: "n2", State: levels.StateUp, Role: levels.RoleVice, Eligible: true, Reached: levels.Last, Self: true},
@@ -131,8 +156,14 @@ func ScenarioCluster() *levels.Status {
 	}
 	for i := range status.Nodes {
 		node := &status.Nodes[i]
-		node.Term, node.Qualified, node.Vote, node.Alive, node.InStep = 12, true, true, true, true
-		node.ReachedAny, node.Version, node.ConfigHash = true, "1.2.3", hash
+		node.Term = 12
+		node.Qualified = true
+		node.Vote = true
+		node.Alive = true
+		node.InStep = true
+		node.ReachedAny = true
+		node.Version = "1.2.3"
+		node.ConfigHash = hash
 		node.Address = "192.0.2." + string(rune('1'+i)) + ":7946"
 		if !node.Self {
 			node.Heard = InstantBefore(100 * time.Millisecond)
@@ -146,17 +177,26 @@ func ScenarioCluster() *levels.Status {
 // n1 and n3 and none of w.
 func ScenarioCutOff() *levels.Status {
 	status := ScenarioCluster()
-	status.Role, status.Master, status.Vice, status.MasterReady = levels.RoleSpare, "", "", false
-	status.Quorate, status.Headless, status.VotersHeard = false, true, 1
+	status.Role = levels.RoleSpare
+	status.Master = ""
+	status.Vice = ""
+	status.MasterReady = false
+	status.Quorate = false
+	status.Headless = true
+	status.VotersHeard = 1
 	status.Why = "no majority: 1 of 4 voters"
 	for i := range status.Nodes {
 		if node := &status.Nodes[i]; node.Self {
 			node.Role = levels.RoleSpare
 		} else {
-			node.Role, node.Alive, node.Heard, node.Why = levels.RoleUnknown, false, InstantBefore(12*time.Second), "silent"
+			node.Role = levels.RoleUnknown
+			node.Alive = false
+			node.Heard = InstantBefore(12 * time.Second)
+			node.Why = "silent"
 		}
 	}
-	status.Nodes[3].Heard, status.Nodes[3].Why = 0, "not seen since the agent started"
+	status.Nodes[3].Heard = 0
+	status.Nodes[3].Why = "not seen since the agent started"
 
 	return status
 }
@@ -165,13 +205,22 @@ func ScenarioCutOff() *levels.Status {
 func ScenarioLast() *levels.Status {
 	status := ScenarioCluster()
 	status.Nodes = status.Nodes[:3]
-	status.Master, status.Vice, status.Role, status.Voters, status.VotersHeard = "n2", "", levels.RoleMaster, 2, 1
+	status.Master = "n2"
+	status.Vice = ""
+	status.Role = levels.RoleMaster
+	status.Voters = 2
+	status.VotersHeard = 1
 	for i := range status.Nodes {
 		if node := &status.Nodes[i]; node.Self {
-			node.Role, node.SecondVote = levels.RoleMaster, true
+			node.Role = levels.RoleMaster
+			node.SecondVote = true
 		} else {
-			node.Role, node.State, node.Alive, node.Why = levels.RoleUnknown, levels.StateLeaving, false, "has left the cluster"
-			node.Vote, node.VotePending = i == 0, i != 0
+			node.Role = levels.RoleUnknown
+			node.State = levels.StateLeaving
+			node.Alive = false
+			node.Why = "has left the cluster"
+			node.Vote = i == 0
+			node.VotePending = i != 0
 		}
 	}
 
@@ -181,15 +230,26 @@ func ScenarioLast() *levels.Status {
 // ScenarioLeft is a node that has left the cluster, which it no longer sees.
 func ScenarioLeft() *levels.Status {
 	status := ScenarioCluster()
-	status.State, status.Role, status.Master, status.Vice, status.MasterReady = levels.StateDown, levels.RoleUnknown, "", "", false
-	status.Quorate, status.VotersHeard, status.Election, status.Why = false, 1, "away", "this node has left the cluster"
+	status.State = levels.StateDown
+	status.Role = levels.RoleUnknown
+	status.Master = ""
+	status.Vice = ""
+	status.MasterReady = false
+	status.Quorate = false
+	status.VotersHeard = 1
+	status.Election = "away"
+	status.Why = "this node has left the cluster"
 	for i := range status.Nodes {
 		node := &status.Nodes[i]
 		node.Role = levels.RoleUnknown
 		if node.Self {
-			node.State, node.Why = levels.StateDown, "not in the cluster; to rejoin: cssc start"
+			node.State = levels.StateDown
+			node.Why = "not in the cluster; to rejoin: cssc start"
 		} else {
-			node.State, node.Alive, node.Qualified, node.Why = levels.StateUp, false, true, "unknown, because this node has left the cluster"
+			node.State = levels.StateUp
+			node.Alive = false
+			node.Qualified = true
+			node.Why = "unknown, because this node has left the cluster"
 		}
 	}
 
@@ -199,10 +259,13 @@ func ScenarioLeft() *levels.Status {
 // ScenarioDrift is the cluster with two nodes of another configuration.
 func ScenarioDrift() *levels.Status {
 	status := ScenarioCluster()
-	status.Nodes[2].InStep, status.Nodes[2].Differs = false, []string{"mastership.lease", "node.vote"}
-	status.Nodes[2].State, status.Nodes[2].Reached = levels.StateUp, levels.Last
+	status.Nodes[2].InStep = false
+	status.Nodes[2].Differs = []string{"mastership.lease", "node.vote"}
+	status.Nodes[2].State = levels.StateUp
+	status.Nodes[2].Reached = levels.Last
 	status.Nodes[3].InStep = false
-	status.Nodes[2].Why, status.Nodes[3].Why = "configuration differs: mastership.lease, node.vote", "configuration differs: settings unknown"
+	status.Nodes[2].Why = "configuration differs: mastership.lease, node.vote"
+	status.Nodes[3].Why = "configuration differs: settings unknown"
 
 	return status
 }
@@ -220,7 +283,10 @@ func ScenarioDelayed() *levels.Status {
 func ScenarioTight() *levels.Status {
 	status := ScenarioCluster()
 	node := &status.Nodes[2]
-	node.Role, node.Alive, node.Heard, node.Why = levels.RoleUnknown, false, InstantBefore(12*time.Second), "silent"
+	node.Role = levels.RoleUnknown
+	node.Alive = false
+	node.Heard = InstantBefore(12 * time.Second)
+	node.Why = "silent"
 	status.VotersHeard = 3
 
 	return status
@@ -229,8 +295,11 @@ func ScenarioTight() *levels.Status {
 // ScenarioUnproven is a node that has lost its state file and does not vote.
 func ScenarioUnproven() *levels.Status {
 	status := ScenarioCutOff()
-	status.State, status.Nodes[1].State, status.Headless = levels.StateJoining, levels.StateJoining, false
-	status.Election, status.Why = "forming", "this voter has lost its record of votes and waits for n1, n3, w"
+	status.State = levels.StateJoining
+	status.Nodes[1].State = levels.StateJoining
+	status.Headless = false
+	status.Election = "forming"
+	status.Why = "this voter has lost its record of votes and waits for n1, n3, w"
 
 	return status
 }
@@ -246,7 +315,8 @@ func FakeKeys() []levels.KeyView {
 // ScenarioTwo is the second of two nodes after the loss of the first.
 func ScenarioTwo() *levels.Status {
 	status := ScenarioCutOff()
-	status.Nodes, status.Voters = status.Nodes[:2], 2
+	status.Nodes = status.Nodes[:2]
+	status.Voters = 2
 	status.Why = "no majority of voters can be reached"
 
 	return status
@@ -256,7 +326,8 @@ func ScenarioTwo() *levels.Status {
 func ScenarioInBackoff() *levels.Status {
 	status := ScenarioCluster()
 	node := &status.Nodes[2]
-	node.State, node.Reached = levels.StateUp, levels.Last
+	node.State = levels.StateUp
+	node.Reached = levels.Last
 	node.Why = "promote failed, no role until 14:03:22: db failed: no disk"
 	node.Problem = levels.NewProblem(levels.ProblemPromoteFailed, node.Why, "cssc unlock n3").WithNode(node.Node)
 
@@ -268,7 +339,9 @@ func ScenarioOdd() *levels.Status {
 	status := ScenarioCluster()
 	for i := range status.Nodes {
 		if node := &status.Nodes[i]; !node.Self {
-			node.InStep, node.Differs, node.Why = false, []string{"node.vote"}, ""
+			node.InStep = false
+			node.Differs = []string{"node.vote"}
+			node.Why = ""
 		} else {
 			node.Why = "its configuration differs from the master's: node.vote"
 		}
@@ -280,8 +353,13 @@ func ScenarioOdd() *levels.Status {
 // ScenarioPair is the master of two voters with fence devices.
 func ScenarioPair() *levels.Status {
 	status := ScenarioCluster()
-	status.Nodes, status.Voters, status.VotersHeard = status.Nodes[:2], 2, 2
-	status.Node, status.Role, status.Nodes[0].Self, status.Nodes[1].Self = "n1", levels.RoleMaster, true, false
+	status.Nodes = status.Nodes[:2]
+	status.Voters = 2
+	status.VotersHeard = 2
+	status.Node = "n1"
+	status.Role = levels.RoleMaster
+	status.Nodes[0].Self = true
+	status.Nodes[1].Self = false
 	status.Succession = &levels.Succession{Master: "n1", Successor: "n2", Ready: true}
 
 	return status
@@ -290,8 +368,10 @@ func ScenarioPair() *levels.Status {
 // ScenarioPairAlone is that master after the loss of the other node.
 func ScenarioPairAlone() *levels.Status {
 	status := ScenarioPair()
-	status.Nodes[1].Alive, status.VotersHeard = false, 1
-	status.Succession.Ready, status.Succession.Why = false, "n2 does not answer"
+	status.Nodes[1].Alive = false
+	status.VotersHeard = 1
+	status.Succession.Ready = false
+	status.Succession.Why = "n2 does not answer"
 
 	return status
 }
@@ -299,7 +379,9 @@ func ScenarioPairAlone() *levels.Status {
 // ScenarioAvailable is the master of two nodes with two_node = "available".
 func ScenarioAvailable() *levels.Status {
 	status := ScenarioPair()
-	status.Succession.ByProbe, status.Succession.Probe, status.LeaseRemaining = true, levels.ProbeWorks, 0
+	status.Succession.ByProbe = true
+	status.Succession.Probe = levels.ProbeWorks
+	status.LeaseRemaining = 0
 	status.Guarantee = diagnose.GuaranteeOf(status)
 
 	return status

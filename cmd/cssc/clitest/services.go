@@ -14,7 +14,8 @@ const checkOutput = "\x1b[2J<b>503</b>\n$(id) state=passing"
 // ScenarioServing is the cluster with an address, a web server with a check, and a proxy on every eligible node.
 func ScenarioServing() *levels.Status {
 	status := ScenarioCluster()
-	status.Nodes[2].State, status.Nodes[2].Reached = levels.StateUp, levels.Last
+	status.Nodes[2].State = levels.StateUp
+	status.Nodes[2].Reached = levels.Last
 	status.Services = []levels.ServiceView{{}}
 	DescribeServices(status)
 
@@ -65,7 +66,8 @@ func DescribeServices(status *levels.Status) {
 	service := func(name string, kind levels.ServiceKind, target levels.Target, wanted bool) levels.ServiceView {
 		view := levels.ServiceView{Name: name, Kind: kind, Unit: name, Node: self.Node, Target: target, State: levels.ServiceStopped}
 		if wanted {
-			view.State, view.Wanted = levels.ServiceRunning, true
+			view.State = levels.ServiceRunning
+			view.Wanted = true
 		}
 
 		return view
@@ -79,15 +81,18 @@ func DescribeServices(status *levels.Status) {
 		status.Services = append(status.Services, service("proxy.service", levels.ServiceUnit, levels.ReadyTarget(), true))
 	}
 	check := levels.CheckView{Name: "web", Kind: "http", Target: "http://127.0.0.1/", Unit: "web.service", State: levels.CheckIdle}
-	switch status.Faults = self.Faults; {
+	status.Faults = self.Faults
+	switch {
 	case len(self.Faults) > 0 && self.Faults[0].Text == forcedOutput:
 		status.Decisions = diagnose.WordDecisions(self.Node, "", []levels.Decision{{
 			RecoveryItem: levels.RecoveryItem{Action: levels.RecoveryMove, To: "n2"}, Fault: levels.Fault{Kind: levels.FaultCheck, Name: "web"},
 			IsWithheld: true, Rule: "forced",
 		}})
 	case len(self.Faults) > 0:
-		check.State, check.Output = levels.CheckFailing, checkOutput
-		status.Services[0].State, status.Services[0].Reason = levels.ServiceFailed, "check web fails"
+		check.State = levels.CheckFailing
+		check.Output = checkOutput
+		status.Services[0].State = levels.ServiceFailed
+		status.Services[0].Reason = "check web fails"
 		status.Clock = &levels.ClockView{Boot: levels.Instant(time.Hour)}
 		status.RecoveryPlan = []levels.RecoveryItem{
 			{Action: levels.RecoveryMove, To: "n2", At: status.Clock.Boot.Add(5 * time.Minute), Damped: true},

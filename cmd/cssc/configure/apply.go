@@ -168,7 +168,8 @@ func (c changer) planChange(ctx context.Context, change Change, before *levels.S
 func (c changer) carryOut(ctx context.Context, p *plannedChange) error {
 	p.follower.groups = edit.GroupsOf(string(p.Text), p.follower.subjects)
 	document := Document{Action: p.Action, Plan: p.plan.Lines(), Base: p.plan.Base, Generation: p.plan.Base}
-	if document.Changed = len(document.Plan) > 0; c.flags.DryRun {
+	document.Changed = len(document.Plan) > 0
+	if c.flags.DryRun {
 		return ShowApplied(c.App, document)
 	}
 	if !document.Changed {
@@ -206,7 +207,9 @@ func shownSteps(a *cli.App, p *plannedChange) []string {
 
 // commit stops the nodes that the change removes, and sends the request.
 func commit(ctx context.Context, a *cli.App, agent *cli.Agent, p *plannedChange) (applied levels.ApplyResult, err error) {
-	change, request, removed := p.Change, p.request, p.plan.Nodes(levels.ConfigStepStop)
+	change := p.Change
+	request := p.request
+	removed := p.plan.Nodes(levels.ConfigStepStop)
 	if self := p.follower.before.Node; slices.Contains(removed, self) {
 		return applied, cli.Fail(cli.Refused, fmt.Errorf("apply: the file does not list this node, %s", self),
 			"run cssc apply on a node that the file lists")

@@ -161,7 +161,8 @@ func (c editor) plan(ctx context.Context, base levels.ConfigEntry) (*plannedChan
 		p.follower.subjects = append([]string{c.edit.Subject}, c.edit.Subjects...)
 	}
 	p.follower.partialOutcome = c.edit.PartialOutcome
-	if p.follower.outcome = c.edit.Outcome(text); c.edit.Invite != nil { // also if the text is unchanged, so that a repeated playbook gets it
+	p.follower.outcome = c.edit.Outcome(text)
+	if c.edit.Invite != nil { // also if the text is unchanged, so that a repeated playbook gets it
 		p.follower.invite = func() (string, string) { return c.edit.Invite(text) }
 	}
 

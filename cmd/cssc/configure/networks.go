@@ -97,7 +97,8 @@ func networkCommands(nodes []config.Node, unused map[levels.NodeID][]netip.Prefi
 		}
 		if has {
 			host, port := nodeaddr.Split(node.Address)
-			taken, node.MoreAddresses[place] = append(taken, ip), nodeaddr.AddPort(ip.Addr().String(), port)
+			taken = append(taken, ip)
+			node.MoreAddresses[place] = nodeaddr.AddPort(ip.Addr().String(), port)
 			argument := fmt.Sprintf("%s=%s,%s", node.Name, host, strings.Join(nodeaddr.Further(node), ","))
 			commands = append(commands, "cssc node add --yes "+shell.Quote(argument))
 		}
@@ -119,7 +120,8 @@ func ntpdUnit(c *config.Config) string {
 
 // ntpdNotes applies where a lease has an end, and no hook has the name ntpd yet. ntpd waits for a pause in the renewals of all addresses.
 func ntpdNotes(c *config.Config, unit string) []string {
-	all, voters := c.Merged(), lists.Count(c.NodesAndWitness(), func(node config.Node) bool { return node.Vote })
+	all := c.Merged()
+	voters := lists.Count(c.NodesAndWitness(), func(node config.Node) bool { return node.Vote })
 	isOfVice := func(a config.Address) bool { return a.Target.Group == levels.RoleVice.String() }
 	isCure := func(hook config.Hook) bool {
 		return hook.Name == "ntpd"

@@ -70,7 +70,8 @@ func (f *rolloutFollower) reportUnchanged(ctx context.Context, document Document
 	if noWait || document.Generation == 0 {
 		return f.printDocument(document, noChanges)
 	}
-	if f.isUnchanged = true; !f.AsJSON {
+	f.isUnchanged = true
+	if !f.AsJSON {
 		f.Printf("%s", noChanges)
 	}
 
@@ -84,8 +85,10 @@ func (f *rolloutFollower) report(ctx context.Context, document Document, noWait 
 			fmt.Sprintf("configuration %d: saved by a quorum; it is not known yet where it is active\n", document.Generation))
 	}
 	last, err := f.wait(ctx, document.Generation)
-	document.Generation, document.Nodes = last.generation, last.nodes
-	failed, saved := last.in(levels.RolloutFailed), fmt.Sprintf("%s: configuration %d was accepted", f.action, last.generation)
+	document.Generation = last.generation
+	document.Nodes = last.nodes
+	failed := last.in(levels.RolloutFailed)
+	saved := fmt.Sprintf("%s: configuration %d was accepted", f.action, last.generation)
 	text := f.PlanText("", last.notes())
 	var unserved error
 	if err == nil && len(failed) == 0 {
@@ -137,7 +140,8 @@ func (f *rolloutFollower) resultLine(last rollout) string {
 func (f *rolloutFollower) printDocument(document Document, text string) error {
 	if f.invite != nil {
 		if command, purpose := f.invite(); command != "" {
-			document.Join, text = command, text+purpose+":\n"+secretarg.Show(cli.Printable(command), "  ", f.TerminalOut)+"\n"
+			document.Join = command
+			text = text + purpose + ":\n" + secretarg.Show(cli.Printable(command), "  ", f.TerminalOut) + "\n"
 		}
 	}
 
@@ -286,7 +290,8 @@ func (f *rolloutFollower) awaitGroups(ctx context.Context, last rollout, done st
 	}
 	for _, group := range lists.Filter(f.groups, names.IsGroup) {
 		own := *f
-		own.App, last.status = f.InGroup(group), &levels.Status{}
+		own.App = f.InGroup(group)
+		last.status = &levels.Status{}
 		waiting, cancel := f.Limited(ctx, foundingTimeout)
 		_ = cli.PollStatus(waiting, "a master of group "+group, own.Status, func(now *levels.Status) bool { // awaitSubjects reports its lack
 			last.status = now
@@ -330,7 +335,8 @@ func (f *rolloutFollower) awaitSubjects(ctx context.Context, last rollout, done 
 					verdict = diagnose.MasterVerdict(status)
 				}
 				if verdict.Failure != "" {
-					node.State, node.Detail = levels.RolloutFailed, verdict.Failure
+					node.State = levels.RolloutFailed
+					node.Detail = verdict.Failure
 				}
 
 				return f.awaitEarlyExit(verdict, status, &runsSince)

@@ -31,7 +31,8 @@ func (c changer) awaitRotation(ctx context.Context, p *plannedChange) {
 	warning := "it is not known whether the keys are rotated; see: cssc status"
 	_ = cli.PollStatus(ctx, "the rotation of the keys", read, func(status *levels.Status) bool { // the warning describes a failure
 		at := slices.IndexFunc(status.Diagnosis, func(problem levels.Problem) bool { return problem.Kind == levels.ProblemKeysIncomplete })
-		if warning = ""; at >= 0 {
+		warning = ""
+		if at >= 0 {
 			warning = status.Diagnosis[at].Text
 		}
 		isAway := func(node levels.NodeView) bool { return !node.Alive && !node.Unlisted && !node.Witness }

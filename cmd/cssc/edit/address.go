@@ -32,7 +32,8 @@ type AddressFlags struct {
 // AddAddress returns the edit that adds each IP[/LENGTH] or changes its settings.
 func AddAddress(addresses []string, flags AddressFlags) (Edit, error) {
 	common := addressOptions{group: flags.Group, localInterfaces: config.Interfaces, isOneOfMany: len(addresses) > 1}
-	all, ips := make([]addressOptions, len(addresses)), make([]netip.Addr, len(addresses))
+	all := make([]addressOptions, len(addresses))
+	ips := make([]netip.Addr, len(addresses))
 	flagsErr := common.readFlags(flags)
 	var hints []string
 	for i, address := range addresses {
@@ -41,12 +42,15 @@ func AddAddress(addresses []string, flags AddressFlags) (Edit, error) {
 		if all[i].ip, all[i].bits, err = parseServiceAddress(address); err != nil {
 			return Edit{}, cli.Prefixed("address add", err)
 		}
-		if ips[i] = all[i].ip; hints == nil {
+		ips[i] = all[i].ip
+		if hints == nil {
 			hints = all[i].interfaceHints(strings.TrimSpace(address))
 		}
 	}
 	e := addressEdit("address add", ips)
-	e.Starts, e.InvalidHints, e.notes = true, hints, unusualLengths(all)
+	e.Starts = true
+	e.InvalidHints = hints
+	e.notes = unusualLengths(all)
 	e.change = func(text *tomltext.Document, _ []int) error {
 		for _, options := range all {
 			if err := options.put(text); err != nil {
@@ -88,9 +92,14 @@ type addressOptions struct {
 
 // addressEdit returns an edit that removes the addresses.
 func addressEdit(action string, ips []netip.Addr) Edit {
-	subject, more, is, follows := ips[0].String(), "", "is", "follows"
+	subject := ips[0].String()
+	more := ""
+	is := "is"
+	follows := "follows"
 	if len(ips) > 1 {
-		more, is, follows = fmt.Sprintf(" and %d more", len(ips)-1), "are", "follow"
+		more = fmt.Sprintf(" and %d more", len(ips)-1)
+		is = "are"
+		follows = "follow"
 	}
 
 	return Edit{
@@ -195,7 +204,8 @@ func (o *addressOptions) readFlags(flags AddressFlags) (err error) {
 	if o.role != "" && o.role != levels.RoleMaster.String() && o.role != levels.RoleVice.String() {
 		return cli.Usagef("--role %.20s: only master and vice can have an address", o.role)
 	}
-	if o.other, err = levelFields(flags.Level); flags.Interface != nil {
+	o.other, err = levelFields(flags.Level)
+	if flags.Interface != nil {
 		o.link = strings.TrimSpace(*flags.Interface)
 		o.other = append(o.other, unlessEmpty("interface", o.link))
 	}

@@ -57,7 +57,8 @@ func (e Edit) Apply(agreedText string, dropIns []DropIn) (*tomltext.Document, er
 		return nil, cli.Fail(cli.Refused, fmt.Errorf("the agreed cssc.toml cannot be read: %w", err), editByHandHint)
 	}
 	for _, file := range dropIns {
-		found, before := findEntries(file.Text, e.array, e.isSubject), file.Text.String()
+		found := findEntries(file.Text, e.array, e.isSubject)
+		before := file.Text.String()
 		switch {
 		case len(found) == 0:
 		case e.change(file.Text, found) == nil && file.Text.String() == before:

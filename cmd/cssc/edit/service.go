@@ -54,7 +54,9 @@ func AddService(name string, flags ServiceFlags) (Edit, error) {
 		return declareResourceData(resource, options.data), nil
 	}
 	e, err := serviceEdit("service add", name)
-	options.unit, e.change, e.Starts = e.Subject, options.put, true
+	e.change = options.put
+	options.unit = e.Subject
+	e.Starts = true
 
 	return e, err
 }
@@ -89,7 +91,9 @@ func RemoveService(name string) (Edit, error) {
 // StopService returns the edit that keeps a service stopped on all nodes, or with stops false the one that ends that.
 func StopService(name string, stops bool) (Edit, error) {
 	e, err := serviceEdit(map[bool]string{true: "service stop", false: "service start"}[stops], name)
-	if e.Starts, e.IsQuiet = !stops, true; stops {
+	e.Starts = !stops
+	e.IsQuiet = true
+	if stops {
 		e.PartialOutcome = e.Subject + " is stopped on the reachable nodes, until you run: " + serviceunit.StartCommand(e.Subject)
 	}
 	e.change = func(text *tomltext.Document, found []int) error {
@@ -259,10 +263,12 @@ func (o *serviceOptions) put(text *tomltext.Document, found []int) error {
 	}
 	unwanted := slices.DeleteFunc(slices.Clone(found), func(index int) bool { return slices.Contains(roles, RoleOf(entries[index])) })
 	for _, role := range roles {
-		target, fields := unwanted, []tomltext.Field{setting("role", role)}
+		target := unwanted
+		fields := []tomltext.Field{setting("role", role)}
 		switch at := slices.Index(present, role); {
 		case at >= 0:
-			target, fields = found[at:], nil
+			target = found[at:]
+			fields = nil
 		case len(unwanted) > 0:
 			unwanted = unwanted[1:]
 		default:
@@ -295,7 +301,8 @@ func (o *serviceOptions) putCheck(text *tomltext.Document, group string) error {
 	if o.check == nil {
 		return nil
 	}
-	stem, checks := checkStem(o.unit), text.Entries(checkArray)
+	stem := checkStem(o.unit)
+	checks := text.Entries(checkArray)
 	ownName := regexp.MustCompile(`^` + regexp.QuoteMeta(stem) + `(-\d+)?$`)
 	found := findEntries(text, checkArray, func(check tomltext.Entry) bool {
 		hasURL := check[config.CheckHTTP] != nil || check[config.CheckTCP] != nil

@@ -37,10 +37,13 @@ func AddWitness(argument string, replaces bool) (Edit, error) {
 		action = "witness replace"
 	}
 	name, address, _ := strings.Cut(argument, "=")
-	if name, address = strings.TrimSpace(name), strings.TrimSpace(address); name == "" || address == "" {
+	name = strings.TrimSpace(name)
+	address = strings.TrimSpace(address)
+	if name == "" || address == "" {
 		return Edit{}, cli.Usagef("%s: want NAME=ADDRESS, like w=192.0.2.9, got %.80q", action, argument)
 	}
-	e, id := witnessEdit(action, name), witness.NewID()
+	e := witnessEdit(action, name)
+	id := witness.NewID()
 	e.change = func(text *tomltext.Document, found []int) error {
 		if len(found) == 0 || replaces {
 			return putEntry(text, witnessArray, found, setting("name", name), setting("address", address), setting("id", id))
@@ -92,7 +95,8 @@ func RemoveWitness(name string) Edit {
 // WitnessOf returns the name and the ID of the witness in a text, which are empty without one.
 func WitnessOf(text *tomltext.Document) (name levels.NodeID, id string) {
 	for _, entry := range text.Entries(witnessArray) {
-		name, id = levels.NodeID(TextOf(entry, "name")), TextOf(entry, "id")
+		name = levels.NodeID(TextOf(entry, "name"))
+		id = TextOf(entry, "id")
 	}
 
 	return name, id

@@ -74,9 +74,11 @@ func (f *follower) ended(operation levels.OperationView) error {
 
 func (f *follower) doneText(operation levels.OperationView) string {
 	took := cli.DurationText(operation.Ended.Sub(operation.Started))
-	where, node := "", ""
+	where := ""
+	node := ""
 	if f.remote {
-		where, node = "on "+f.node+": ", " "+f.node
+		where = "on " + f.node + ": "
+		node = " " + f.node
 	}
 	if f.isStep {
 		verb := map[bool]string{true: "started", false: "stopped"}[f.request.Kind == levels.OperationStart]
@@ -129,7 +131,9 @@ func (f *follower) handleUnknownOperation() error {
 // afterwards.
 func (f *follower) held(status *levels.Status) error {
 	f.progress.PrintLines()
-	run, hints, where := status.Run, diagnose.HeldHints(status.Run.Sequence), ""
+	run := status.Run
+	hints := diagnose.HeldHints(status.Run.Sequence)
+	where := ""
 	if f.remote {
 		where = " on " + f.node + "; run the listed commands on that node"
 	}
@@ -203,7 +207,8 @@ func (f *follower) failures() string {
 	if f.result != nil {
 		operation = *f.result
 	}
-	text, own := operation.Failures, f.lastStatus.ShutdownFailures()
+	text := operation.Failures
+	own := f.lastStatus.ShutdownFailures()
 	switch {
 	case !f.request.Kind.OfCluster() && text != "":
 		text = levels.FailuresOn(operation.Node, text)

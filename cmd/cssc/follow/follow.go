@@ -114,7 +114,8 @@ func (f *follower) run(ctx context.Context) error {
 	}
 	if f.request.Kind == levels.OperationDisqualify {
 		if before, err := f.agent.Status(ctx); err == nil { // otherwise the request fails too
-			f.masterBefore, f.groupsBefore = before.Master, before.Groups
+			f.masterBefore = before.Master
+			f.groupsBefore = before.Groups
 		}
 	}
 	if f.id, err = f.agent.RequestOperation(ctx, f.request); err != nil {
@@ -184,7 +185,8 @@ func (f *follower) printEvents(ctx context.Context, events <-chan cli.Event, lim
 			if !open {
 				return
 			}
-			if f.printEvent(happened); isLast(happened) {
+			f.printEvent(happened)
+			if isLast(happened) {
 				return
 			}
 		case <-ctx.Done():
@@ -199,7 +201,8 @@ func (f *follower) poll(ctx context.Context) (over bool, err error) {
 	if err != nil {
 		return f.handleUnreachable(ctx, err)
 	}
-	f.agentLostAt, f.lastStatus = time.Time{}, status
+	f.agentLostAt = time.Time{}
+	f.lastStatus = status
 	if run := status.Run; run != nil && len(run.Participants) > 0 {
 		f.seen[render.LevelText(run)] = run.Participants
 	}
@@ -216,7 +219,8 @@ func (f *follower) poll(ctx context.Context) (over bool, err error) {
 		}
 	}
 	f.foundAt = f.app.Now()
-	f.node, f.remote = string(operation.Node), operation.Node != status.Node
+	f.node = string(operation.Node)
+	f.remote = operation.Node != status.Node
 	switch {
 	case f.remote && operation.Kind == levels.OperationRollingReboot && status.State == levels.StateLeaving:
 		return true, f.endShutdown() // the agent no longer hears the master, so its result means nothing
@@ -267,7 +271,8 @@ func (f *follower) handleUnreachable(ctx context.Context, cause error) (over boo
 	case f.isShutDown():
 		return true, f.endShutdown()
 	case !cli.IsTransient(cause):
-		f.statusError, f.agentLostAt = cause, f.app.Now()
+		f.statusError = cause
+		f.agentLostAt = f.app.Now()
 	case f.agentLostAt.IsZero():
 		f.agentLostAt = f.app.Now()
 		f.wait.Set("the agent to answer")
@@ -296,7 +301,8 @@ func (f *follower) printEvent(happened cli.Event) {
 		return
 	}
 	p := f.app.Paint()
-	sequence, level := field(happened, "sequence"), field(happened, "level")
+	sequence := field(happened, "sequence")
+	level := field(happened, "level")
 	switch happened.Name {
 	case "SequenceStarted":
 		f.progress.PrintSteps(p.Strong(sequence) + " begins")
@@ -318,7 +324,8 @@ func (f *follower) printEvent(happened cli.Event) {
 
 // reachedLine describes a level that a run has reached. A run may continue after a failure, which is no success of the level.
 func (f *follower) reachedLine(level string) string {
-	p, failed := f.app.Paint(), slices.Compact(slices.Sorted(slices.Values(f.failed[level])))
+	p := f.app.Paint()
+	failed := slices.Compact(slices.Sorted(slices.Values(f.failed[level])))
 	delete(f.failed, level)
 	text := level + cli.Optional("  ", p.Dim(render.ParticipantNames(f.seen[level])))
 	if len(failed) > 0 {
@@ -366,7 +373,8 @@ func (f *follower) printStep(prefix string, operation levels.OperationView) {
 	if operation.Step == f.step {
 		return
 	}
-	if f.step = operation.Step; f.request.Kind.OfCluster() || !f.app.IsBrief() { // an operation on all nodes lasts for minutes
+	f.step = operation.Step
+	if f.request.Kind.OfCluster() || !f.app.IsBrief() { // an operation on all nodes lasts for minutes
 		f.progress.PrintLines("  " + prefix + cli.Printable(f.step))
 	}
 }

@@ -31,13 +31,16 @@ type Verdict struct {
 // Run waits for the verdict on one node, and returns nil if it is good.
 func (w Verdict) Run(ctx context.Context, node levels.NodeID) error {
 	explain := "details: cssc explain " + string(node)
-	began, answeredAt, printed := time.Now(), time.Now(), ""
+	began := time.Now()
+	answeredAt := time.Now()
+	printed := ""
 	verdict := diagnose.Verdict{Pending: "the status of " + string(node)}
 	ctx = w.Progress.App.UnlessLive(ctx)
 	err := cli.Poll(ctx, verdict.Pending, 0, func(wait *cli.Wait) (bool, error) {
 		status, err := w.Agent.NodeStatus(ctx, string(node))
 		if err == nil {
-			verdict, answeredAt = w.Judge(status), time.Now()
+			verdict = w.Judge(status)
+			answeredAt = time.Now()
 			wait.Set(verdict.Pending)
 		}
 		switch {
@@ -106,7 +109,8 @@ func (f *follower) awaitGroups(ctx context.Context, wait Verdict, locked levels.
 			waiting, cancel := context.WithTimeout(ctx, cli.CallTimeout)
 			defer cancel()
 			var successor levels.NodeID
-			if wait.Agent = agent; cli.PollStatus(waiting, "a master of group "+group.Name, agent.Status, func(now *levels.Status) bool {
+			wait.Agent = agent
+			if cli.PollStatus(waiting, "a master of group "+group.Name, agent.Status, func(now *levels.Status) bool {
 				successor = now.Master
 
 				return f.request.Force || successor != "" && successor != locked

@@ -27,7 +27,8 @@ func GroupsOverview(ctx context.Context, a *cli.App, status *levels.Status, node
 
 		return overview, nil
 	}) {
-		all, missing = diagnose.Join(all, answer.Value), cmp.Or(missing, answer.Err)
+		all = diagnose.Join(all, answer.Value)
+		missing = cmp.Or(missing, answer.Err)
 	}
 
 	return all, missing
@@ -36,7 +37,8 @@ func GroupsOverview(ctx context.Context, a *cli.App, status *levels.Status, node
 // Groups returns the default group, followed by the others.
 func Groups(status *levels.Status) []levels.GroupView {
 	own := grouping.View(status)
-	own.Name, own.Diagnosis = names.DefaultGroup, diagnose.Attention(status)
+	own.Name = names.DefaultGroup
+	own.Diagnosis = diagnose.Attention(status)
 
 	return append([]levels.GroupView{own}, status.Groups...)
 }

@@ -62,7 +62,8 @@ func repeats(entry levels.LogEntry, ofCluster []levels.LogEntry) bool {
 func interleave(one, other []levels.LogEntry) (all []levels.LogEntry) {
 	for _, entry := range one {
 		for len(other) > 0 && other[0].Time.Before(entry.Time) {
-			all, other = append(all, other[0]), other[1:]
+			all = append(all, other[0])
+			other = other[1:]
 		}
 		all = append(all, entry)
 	}
@@ -91,9 +92,11 @@ func readGroupLog(ctx context.Context, a *cli.App, status *levels.Status) (found
 			}
 		}
 	}
-	found.Entries, found.NotShown = eventlog.Merge(found.Entries), missing
+	found.Entries = eventlog.Merge(found.Entries)
+	found.NotShown = missing
 	for i, entry := range found.Entries {
-		found.Entries[i].Group, found.Entries[i].Text = a.Group, a.Advice(entry.Text)
+		found.Entries[i].Group = a.Group
+		found.Entries[i].Text = a.Advice(entry.Text)
 	}
 	found.Listed = lists.Map(status.Nodes, func(n levels.NodeView) levels.NodeID { return n.Node })
 	found.MissingUntil = eventlog.MissingUntil(found.Entries, found.Listed)
@@ -106,7 +109,9 @@ func LogCell(text string) string { return strings.Join(strings.Fields(cli.Printa
 
 // LogLine formats an entry for a terminal.
 func LogLine(a *cli.App, entry levels.LogEntry, width int) string {
-	p, at, text := a.Paint(), entry.Time.Local().Format("15:04:05.000"), entry.Text
+	p := a.Paint()
+	at := entry.Time.Local().Format("15:04:05.000")
+	text := entry.Text
 	if entry.Group != a.Group {
 		text = "group " + entry.Group + ": " + text
 	}

@@ -56,7 +56,8 @@ func PrintServices(a *cli.App, overview diagnose.Overview, wantsAddresses bool, 
 // DropIdleLevels removes the column LEVEL if it has no number, as a busy node or a service with a level would. It stays if the node of a
 // status that is not nil has a callback or such a service.
 func DropIdleLevels(g *cli.Grid, status *levels.Status) {
-	status, at := cmp.Or(status, &levels.Status{}), slices.Index(g.Header, "LEVEL")
+	status = cmp.Or(status, &levels.Status{})
+	at := slices.Index(g.Header, "LEVEL")
 	cells := append(lists.Map(g.Rows, func(row []string) string { return row[at] }),
 		lists.Map(status.Services, func(s levels.ServiceView) string { return s.Target.String() })...)
 	hasCallback := slices.ContainsFunc(status.Registrations, func(r levels.Registration) bool { return r.Component != names.GroupsComponent })
@@ -89,7 +90,8 @@ func ReplicationGrid(a *cli.App, views []levels.ReplicationView) *cli.Grid {
 	var groups []string
 	for _, view := range views {
 		for _, replica := range view.Replicas {
-			inSync, state := "", replica.State
+			inSync := ""
+			state := replica.State
 			switch {
 			case replica.InSync:
 				inSync = p.Good("yes")

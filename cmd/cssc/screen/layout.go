@@ -164,7 +164,8 @@ func (m *model) lowerLines() []string {
 
 // lower returns the visible lines of the lower pane, padded to its height.
 func (m *model) lower() []string {
-	lines, height := m.lowerLines(), m.lowerHeight()
+	lines := m.lowerLines()
+	height := m.lowerHeight()
 	first := m.scrollOffset
 	if m.pane == paneLog {
 		first = len(lines) - height - m.scrollOffset

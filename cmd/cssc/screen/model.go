@@ -45,18 +45,21 @@ func (m *model) Init() tea.Cmd { return nil }
 func (m *model) Update(message tea.Msg) (tea.Model, tea.Cmd) {
 	switch message := message.(type) {
 	case tea.WindowSizeMsg:
-		m.width, m.height = message.Width, message.Height
+		m.width = message.Width
+		m.height = message.Height
 
 		return m, m.updateExplanation() // for the new width
 	case Content:
-		m.current, m.shown = message, true
+		m.current = message
+		m.shown = true
 	case logged:
 		m.appendLog(message)
 	case stale:
 		return m, m.updateExplanation()
 	case explained:
 		m.requestOpen = false
-		m.answered, m.answer = message.name, message.lines
+		m.answered = message.name
+		m.answer = message.lines
 		if m.askAgain {
 			return m, m.ask()
 		}
@@ -125,7 +128,10 @@ func (m *model) press(key string) tea.Cmd {
 	return nil
 }
 
-func (m *model) open(pane pane) { m.pane, m.scrollOffset = pane, 0 }
+func (m *model) open(pane pane) {
+	m.pane = pane
+	m.scrollOffset = 0
+}
 
 // toggle opens the pane, or returns to the log if it is already open.
 func (m *model) toggle(pane pane) {
@@ -193,8 +199,12 @@ func (m *model) ask() tea.Cmd {
 
 		return nil
 	}
-	m.requestOpen, m.askAgain = true, false
-	name, width, ctx, ask := m.current.Rows[m.selectedIndex()].Name, m.width, m.ctx, m.options.Ask
+	m.requestOpen = true
+	m.askAgain = false
+	name := m.current.Rows[m.selectedIndex()].Name
+	width := m.width
+	ctx := m.ctx
+	ask := m.options.Ask
 
 	return func() tea.Msg { return explained{name, ask(ctx, name, width)} }
 }

@@ -147,7 +147,8 @@ func (c NewCluster) appendTo(text string, now *config.Config, keyringFile string
 		twoNode = fmt.Sprintf("two_node = %q\n", c.twoNode)
 	}
 	if header := regexp.MustCompile(`(?m)^[ \t]*\[mastership\].*\n`).FindStringIndex(text + "\n"); header != nil {
-		text, twoNode = (text + "\n")[:header[1]]+twoNode+(text + "\n")[header[1]:], ""
+		text = (text + "\n")[:header[1]] + twoNode + (text + "\n")[header[1]:]
+		twoNode = ""
 	}
 	if text = strings.TrimRight(text, " \t\r\n"); text != "" {
 		b.WriteString(text + "\n\n")

@@ -150,7 +150,8 @@ func (e *enrollment) prepare(ctx context.Context, address string) error {
 		return err
 	}
 	e.cluster = election.ClusterID(answer.Cluster)
-	if e.isOwnCluster = e.cluster != 0 && e.cluster == e.before.cluster; e.leavesCluster() && !e.flags.Force {
+	e.isOwnCluster = e.cluster != 0 && e.cluster == e.before.cluster
+	if e.leavesCluster() && !e.flags.Force {
 		return cli.Fail(cli.Refused, errors.New(e.membership()+", and "+e.member+" is in another one"),
 			"to stop the services of this node and move it to that cluster, add --force: cssc join "+shell.Quote(address)+" --force …")
 	}
@@ -301,7 +302,8 @@ func (e *enrollment) plan() (plan []string) {
 			plan = append(plan, fmt.Sprintf(format, args...))
 		}
 	}
-	status, stopped := e.before.status, e.stoppedServices()
+	status := e.before.status
+	stopped := e.stoppedServices()
 	add(stopped != "", "stop %s", stopped)
 	add(e.leavesCluster(), "leave the cluster %s, and forget its votes", cli.OrDash(e.before.config.Levels.Cluster))
 	add(e.needsKeys, "write the key to %s", e.config.Security.Keyring)

@@ -38,7 +38,8 @@ func (e *enrollment) findKeys(ctx context.Context, address string) (peerwire.Fil
 	if !e.flags.HasToken {
 		var answer peerwire.FileResponse
 		var err error
-		if e.member = nodeaddr.AddPort(address, config.DefaultPort); e.flags.Keyring != "" {
+		e.member = nodeaddr.AddPort(address, config.DefaultPort)
+		if e.flags.Keyring != "" {
 			e.keys, err = keyring.Load(e.flags.Keyring)
 		}
 		if err == nil {
@@ -54,7 +55,8 @@ func (e *enrollment) findKeys(ctx context.Context, address string) (peerwire.Fil
 	if err != nil {
 		return peerwire.FileResponse{}, err
 	}
-	e.member, e.keys = nodeaddr.AddPort(address, given.Port), given.Keys
+	e.member = nodeaddr.AddPort(address, given.Port)
+	e.keys = given.Keys
 
 	return e.fetch(ctx, peerwire.FileRequest{})
 }

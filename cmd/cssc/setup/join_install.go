@@ -22,9 +22,11 @@ import (
 
 // install replaces the files, and starts the agent with them.
 func (e *enrollment) install(ctx context.Context) error {
-	service, replace := e.before.service, e.updateFiles
+	service := e.before.service
+	replace := e.updateFiles
 	if !e.isOwnCluster {
-		service.IsActive, replace = false, e.changeCluster
+		service.IsActive = false
+		replace = e.changeCluster
 	}
 	if err := replace(ctx); err != nil {
 		return err
@@ -194,7 +196,8 @@ func (e *enrollment) rollBack(ctx context.Context, cause error) error {
 }
 
 func (e *enrollment) restore(ctx context.Context) error {
-	m, before := e.Machine, e.before
+	m := e.Machine
+	before := e.before
 	if err := e.stopService(ctx); err != nil {
 		return err
 	}

@@ -113,7 +113,9 @@ func (s *machineState) shortenName(nodes []config.Node) {
 	short, _, _ := strings.Cut(string(s.name), ".")
 	shared, local := config.SplitLocal(s.text)
 	if !isListed(string(s.name)) && isListed(short) && !strings.Contains(local, string(s.name)) {
-		s.name, s.isShortened, s.text = levels.NodeID(short), true, config.JoinLocal(shared, fmt.Sprintf("node = %q\n", short)+local)
+		s.name = levels.NodeID(short)
+		s.isShortened = true
+		s.text = config.JoinLocal(shared, fmt.Sprintf("node = %q\n", short)+local)
 	}
 }
 
@@ -174,7 +176,8 @@ func (m Machine) read(s *machineState) error {
 			return cli.Fail(cli.Refused, s.configErr, "correct that, and check it with: cssc verify")
 		}
 	}
-	s.name, s.hasRun = own.Levels.Node, cli.Exists(m.bootFiles()[0])
+	s.name = own.Levels.Node
+	s.hasRun = cli.Exists(m.bootFiles()[0])
 	entries, _ := os.ReadDir(m.StateDir) // the vote is read next
 	s.hasState = len(entries) > 0
 	var vote struct {
@@ -190,7 +193,8 @@ func (m Machine) read(s *machineState) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return cli.Fail(cli.Refused, err, "let the agent put the file aside: systemctl restart cssc-agent")
 	}
-	s.cluster, s.voters = election.ClusterID(vote.Cluster), len(vote.Voters)+len(vote.Record.Voters)
+	s.cluster = election.ClusterID(vote.Cluster)
+	s.voters = len(vote.Voters) + len(vote.Record.Voters)
 	if len(vote.Record.Voters) == 1 {
 		s.soleVoter = vote.Record.Voters[0].Name
 	}

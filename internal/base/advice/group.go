@@ -20,7 +20,8 @@ func InGroup(group, text string, more ...string) string {
 		return text
 	}
 	text = strings.ReplaceAll(text, names.HooksUnit, names.UnitOf(group, names.HooksUnit))
-	parts, commands := strings.Split(text, "cssc "), slices.Concat(strings.Split(groupCommands, ","), more)
+	parts := strings.Split(text, "cssc ")
+	commands := slices.Concat(strings.Split(groupCommands, ","), more)
 	for i, part := range parts[1:] {
 		clause := part[:strings.IndexAny(part+";", ";\"\n")]
 		for _, command := range commands {

@@ -46,7 +46,8 @@ func Wake(to chan<- struct{}) { Offer(to, struct{}{}) }
 // MapParallel calls do for each item, for at most limit of them at a time, and returns the results in their order.
 func MapParallel[T, R any](items []T, limit int, do func(T) R) []R {
 	var calls sync.WaitGroup
-	results, slots := make([]R, len(items)), make(chan struct{}, limit)
+	results := make([]R, len(items))
+	slots := make(chan struct{}, limit)
 	for i, item := range items {
 		slots <- struct{}{}
 		calls.Go(func() {

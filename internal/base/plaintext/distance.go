@@ -11,7 +11,9 @@ func Distance(a, b string) int {
 		rows[1][j] = j
 	}
 	for i := 1; i <= len(a); i++ {
-		older, previous, current := rows[0], rows[1], rows[2]
+		older := rows[0]
+		previous := rows[1]
+		current := rows[2]
 		current[0] = i
 		for j := 1; j <= len(b); j++ {
 			cost := 1
@@ -23,7 +25,9 @@ func Distance(a, b string) int {
 				current[j] = min(current[j], older[j-2]+1)
 			}
 		}
-		rows[0], rows[1], rows[2] = previous, current, older
+		rows[0] = previous
+		rows[1] = current
+		rows[2] = older
 	}
 
 	return rows[1][len(b)]

@@ -73,10 +73,12 @@ func Tables(value any) (entries []Entry, isArray bool) {
 
 // Append adds an entry after the last one of the array, or else at the end of the text.
 func (d *Document) Append(array string, fields ...Field) error {
-	entry, lines := Entry{}, []string{"[[" + KeyPath("", array) + "]]"}
+	entry := Entry{}
+	lines := []string{"[[" + KeyPath("", array) + "]]"}
 	for _, field := range fields {
 		if field.Value != nil {
-			entry[field.Key], lines = field.Value, append(lines, KeyPath("", field.Key)+" = "+literal(field.Value))
+			lines = append(lines, KeyPath("", field.Key)+" = "+literal(field.Value))
+			entry[field.Key] = field.Value
 		}
 	}
 	if inline, isInline := d.tables[array].([]any); isInline && len(inline) == 0 { // name = [] forbids [[name]]
@@ -92,7 +94,8 @@ func (d *Document) Append(array string, fields ...Field) error {
 	}
 	at := 0
 	if content := strings.TrimRight(d.text, " \t\r\n"); content != "" {
-		at, lines = d.lineEnd(len(content)), slices.Insert(lines, 0, "")
+		at = d.lineEnd(len(content))
+		lines = slices.Insert(lines, 0, "")
 	}
 	if last := d.statements(EntryPath(KeyPath("", array), len(d.Entries(array))-1)); len(last) > 0 {
 		at = d.afterComments(d.lineEnd(last[len(last)-1].End))
@@ -107,7 +110,8 @@ func (d *Document) Set(array string, index int, field Field) error {
 		return nil
 	}
 	table := EntryPath(KeyPath("", array), index)
-	path, text := KeyPath(table, field.Key), d.text
+	path := KeyPath(table, field.Key)
+	text := d.text
 	value := slices.IndexFunc(d.layout.Values, func(s Span) bool { return s.Path == path })
 	old, wasList := d.Entries(array)[index][field.Key].([]any)
 	next, isList := field.Value.([]any)
@@ -128,7 +132,8 @@ func (d *Document) Set(array string, index int, field Field) error {
 	}
 
 	return d.replace(array, text, func(entries []Entry) []Entry {
-		if entries[index][field.Key] = field.Value; field.Value == nil {
+		entries[index][field.Key] = field.Value
+		if field.Value == nil {
 			delete(entries[index], field.Key)
 		}
 
@@ -153,7 +158,8 @@ func (d *Document) replace(array, text string, change func([]Entry) []Entry) err
 		return err
 	}
 	entries := change(want.Entries(array))
-	if want.tables[array] = entries; len(entries) == 0 {
+	want.tables[array] = entries
+	if len(entries) == 0 {
 		delete(want.tables, array)
 	}
 	got, err := Parse(text)
@@ -197,7 +203,8 @@ func (d *Document) without(statements []Span, isEntry bool) string {
 		kept.WriteString(before)
 		from = d.lineEnd(statement.End)
 	}
-	text, rest := kept.String(), d.text[from:]
+	text := kept.String()
+	rest := d.text[from:]
 	switch {
 	case text == "" && !isBlank(rest):
 		return strings.TrimLeft(rest, "\r\n")

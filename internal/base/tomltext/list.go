@@ -34,7 +34,8 @@ func (d *Document) withItems(path string, old, next []any) string {
 }
 
 func (d *Document) withMoreItems(last Span, more []any) string {
-	indent, end := d.text[lineStart(d.text, last.Start):last.Start], itemEnd.FindString(d.text[last.End:])
+	indent := d.text[lineStart(d.text, last.Start):last.Start]
+	end := itemEnd.FindString(d.text[last.End:])
 	if strings.TrimSpace(indent) != "" || strings.HasPrefix(d.text[last.End+len(end):], "]") {
 		return d.text[:last.End] + ", " + strings.Join(lists.Map(more, literal), ", ") + d.text[last.End:]
 	}
@@ -49,7 +50,8 @@ func (d *Document) withMoreItems(last Span, more []any) string {
 // withoutItem also removes the item's line, with its comment, if that has nothing else.
 func withoutItem(text string, item Span) string {
 	start := lineStart(text, item.Start)
-	before, after := text[:item.Start], text[item.End+len(itemEnd.FindString(text[item.End:])):]
+	before := text[:item.Start]
+	after := text[item.End+len(itemEnd.FindString(text[item.End:])):]
 	switch line, rest, _ := strings.Cut(after, "\n"); {
 	case strings.TrimSpace(text[start:item.Start]) == "" && (strings.TrimSpace(line) == "" || line[0] == '#'):
 		return text[:start] + rest

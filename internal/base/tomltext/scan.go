@@ -37,7 +37,8 @@ type locator struct {
 // Scan reads text up to its end, or until it is not TOML. The caller has bounded its depth with FindDeepKey.
 func Scan(text string) *Layout {
 	l := &locator{text: text, Layout: Layout{Places: map[string]int{}}, arrays: map[string]int{}}
-	for l.skipBlank(); l.at < len(l.text); l.skipBlank() {
+	l.skipBlank()
+	for ; l.at < len(l.text); l.skipBlank() {
 		start := l.at
 		if l.peek() == '[' {
 			l.header()
@@ -78,7 +79,8 @@ func FindDeepKey(text string) (offset int, deep bool) {
 			depth++
 		case ']', '}':
 			if len(outer) > 0 {
-				depth, outer = outer[len(outer)-1], outer[:len(outer)-1]
+				depth = outer[len(outer)-1]
+				outer = outer[:len(outer)-1]
 			}
 		case '.':
 			depth++
@@ -264,10 +266,12 @@ func (l *locator) value(path string) {
 // listed reads comma-separated items up to the closing bracket.
 func (l *locator) listed(end byte, item func()) {
 	l.at++
-	for l.skipBlank(); l.at < len(l.text) && l.peek() != end; l.skipBlank() {
+	l.skipBlank()
+	for ; l.at < len(l.text) && l.peek() != end; l.skipBlank() {
 		start := l.at
 		item()
-		if l.skipBlank(); l.peek() == ',' {
+		l.skipBlank()
+		if l.peek() == ',' {
 			l.at++
 		}
 		if l.at == start { // no progress: the text is not valid TOML

@@ -116,7 +116,8 @@ func (m *Machine) Inquire(self Self, timeout time.Duration) bool {
 	if !self.HasRecord || self.HasOtherVoters || self.IsMaster {
 		return false
 	}
-	m.until, m.confirmedBy = max(m.until, self.after(timeout)), nil
+	m.until = max(m.until, self.after(timeout))
+	m.confirmedBy = nil
 
 	return true
 }
@@ -135,7 +136,8 @@ func (m *Machine) Confirm(self Self, by string, cluster uint64) {
 	if self.Now < m.until && !m.HasConfirmed(by) {
 		m.confirmedBy = append(slices.Clip(m.confirmedBy), by)
 	}
-	if m.dropRejection(by); by == m.marks.OutdatedBy {
+	m.dropRejection(by)
+	if by == m.marks.OutdatedBy {
 		m.marks.OutdatedBy = ""
 	}
 	if by == self.Twin && by == m.marks.ReplacedBy && cluster == self.Record.Cluster {
@@ -164,12 +166,17 @@ func (m *Machine) SilenceEnd(self Self) Instant {
 
 // Follow notes a renewal of another master, which outweighs all that listed nodes have said.
 func (m *Machine) Follow() {
-	m.isInformed, m.rejections = true, nil
-	m.marks.ReplacedBy, m.marks.OutdatedBy = "", ""
+	m.isInformed = true
+	m.rejections = nil
+	m.marks.ReplacedBy = ""
+	m.marks.OutdatedBy = ""
 }
 
 // Lead notes that this node is master.
-func (m *Machine) Lead() { m.isInformed, m.marks.OutdatedBy = true, "" }
+func (m *Machine) Lead() {
+	m.isInformed = true
+	m.marks.OutdatedBy = ""
+}
 
 // Found notes that this node has become the only voter, because no other listed node is or becomes master.
 func (m *Machine) Found() {
@@ -178,13 +185,22 @@ func (m *Machine) Found() {
 }
 
 // EndInquiry ends the wait of a sole voter that is elected.
-func (m *Machine) EndInquiry() { m.until, m.confirmedBy = 0, nil }
+func (m *Machine) EndInquiry() {
+	m.until = 0
+	m.confirmedBy = nil
+}
 
 // Return notes that the node starts after it has left the cluster.
-func (m *Machine) Return() { m.firstContact, m.isInformed = 0, false }
+func (m *Machine) Return() {
+	m.firstContact = 0
+	m.isInformed = false
+}
 
 // Forget notes that the node no longer belongs to its cluster.
-func (m *Machine) Forget() { m.marks, m.removed = Marks{}, removedNodes{} }
+func (m *Machine) Forget() {
+	m.marks = Marks{}
+	m.removed = removedNodes{}
+}
 
 // without leaves the list as it is, because a copy of the machine may share it.
 func without[T any](list []T, isDropped func(T) bool) []T {

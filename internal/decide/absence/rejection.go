@@ -108,7 +108,8 @@ func (m *Machine) Rejecter(now Instant, knowsMaster bool) (by string, until Inst
 	for _, r := range m.rejections {
 		isFirst := by == "" || r.by < by // the status must not alternate between them
 		if isFirst && now < r.until && !knowsMaster {
-			by, until = r.by, r.until
+			by = r.by
+			until = r.until
 		}
 	}
 

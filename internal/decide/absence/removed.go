@@ -30,7 +30,8 @@ type Situation struct {
 
 // AskRemoved begins to ask the nodes whether they have taken over since the record. heir and term are the saved mark.
 func (m *Machine) AskRemoved(now time.Duration, nodes []string, since Record, heir string, term uint64) {
-	m.marks.TakenOverBy, m.marks.TakeoverTerm = heir, term
+	m.marks.TakenOverBy = heir
+	m.marks.TakeoverTerm = term
 	m.removed = removedNodes{open: nodes, since: since, answeredAt: now, waitUntil: now + ContactTimeout, askUntil: now + BootTimeout}
 }
 
@@ -51,20 +52,25 @@ func (m *Machine) AwaitsRemoved() bool { return m.marks.TakenOverBy != "" || m.R
 
 // HearRemoved applies the answer of a removed node.
 func (m *Machine) HearRemoved(now time.Duration, a Answer) {
-	r, isHeir := &m.removed, a.By == m.marks.TakenOverBy
+	r := &m.removed
+	isHeir := a.By == m.marks.TakenOverBy
 	isOfCluster := a.IsVoter && a.Record.Cluster == r.since.Cluster
 	switch {
 	case !slices.Contains(r.open, a.By):
 	case isOfCluster && (a.Record.Term > r.since.Term || isHeir):
-		if r.answeredAt = now; !a.HasOtherKeys {
+		r.answeredAt = now
+		if !a.HasOtherKeys {
 			r.heardAt = now
 		}
 		if m.marks.TakenOverBy == "" {
-			m.marks.TakenOverBy, m.marks.TakeoverTerm = a.By, a.Record.Term
+			m.marks.TakenOverBy = a.By
+			m.marks.TakeoverTerm = a.Record.Term
 		}
 	default:
-		if r.open = without(r.open, func(node string) bool { return node == a.By }); isHeir {
-			m.marks.TakenOverBy, m.marks.TakeoverTerm = "", 0
+		r.open = without(r.open, func(node string) bool { return node == a.By })
+		if isHeir {
+			m.marks.TakenOverBy = ""
+			m.marks.TakeoverTerm = 0
 		}
 	}
 }
@@ -99,5 +105,7 @@ func (m *Machine) DeclareHeirOff(now time.Duration) (isAccepted bool) {
 }
 
 func (m *Machine) endRemoved() {
-	m.removed.open, m.marks.TakenOverBy, m.marks.TakeoverTerm = nil, "", 0
+	m.removed.open = nil
+	m.marks.TakenOverBy = ""
+	m.marks.TakeoverTerm = 0
 }

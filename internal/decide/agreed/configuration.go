@@ -73,7 +73,8 @@ func (s *State) Replace(r Replacement) error {
 	if err := s.CheckBase(r.Base); err != nil {
 		return err
 	}
-	previous, next := s.Configuration, r.Next
+	previous := s.Configuration
+	next := r.Next
 	next.Generation = max(previous.Generation, r.MinGeneration) + 1
 	if more := len(next.Changes) - maxChanges; more > 0 {
 		next.Changes = append(slices.Clone(next.Changes[:maxChanges]), fmt.Sprintf("%d more changes", more))
@@ -81,8 +82,11 @@ func (s *State) Replace(r Replacement) error {
 	next.Addresses = withFormer(next.Addresses, previous.Addresses)
 	isListed := func(node levels.NodeID) bool { return len(next.Addresses[node]) > 0 }
 	s.noteFormer(r.Removed, isListed)
-	if s.Configuration = next; previous.Generation != 0 {
-		previous.Addresses, previous.Groups, previous.Owners = nil, nil, nil
+	s.Configuration = next
+	if previous.Generation != 0 {
+		previous.Addresses = nil
+		previous.Groups = nil
+		previous.Owners = nil
 		s.History = bounded(slices.Insert(s.History, 0, previous))
 	}
 	for _, node := range r.Removed { // the next machine of that name is another one
@@ -127,7 +131,8 @@ func withFormer(next, previous map[levels.NodeID][]string) map[levels.NodeID][]s
 func bounded(history []Configuration) []Configuration {
 	size := 0
 	for i := range history {
-		if size += len(history[i].Text); i == maxHistory || size > maxHistorySize {
+		size += len(history[i].Text)
+		if i == maxHistory || size > maxHistorySize {
 			return history[:i]
 		}
 	}

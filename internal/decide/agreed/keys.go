@@ -85,13 +85,15 @@ type KeyCommand struct {
 
 // Next returns the keys that follow Base. It returns ErrUnchanged if the command is done.
 func (c *KeyCommand) Next(rings []Keyring) (Keys, error) {
-	base, all := c.Base, allKeys(rings)
+	base := c.Base
+	all := allKeys(rings)
 	switch {
 	case len(all) == 0 && c.New+c.Remove != "":
 		return Keys{}, ErrNoEncryption
 	case c.New != "" && !c.hasWritten:
 		next := dropUnused(rings, append(all, base.Added))
-		next.Added, next.Accepted = c.New, sortedSet(append(next.Accepted, c.New))
+		next.Added = c.New
+		next.Accepted = sortedSet(append(next.Accepted, c.New))
 
 		return next, nil
 	case c.New != "" && base.Added == c.New:
@@ -128,7 +130,8 @@ func (c *KeyCommand) Next(rings []Keyring) (Keys, error) {
 
 // Wrote records that the result of Next, with its Version, is committed. It reports whether the command is done.
 func (c *KeyCommand) Wrote(keys Keys) (isDone bool) {
-	c.Base, c.hasWritten = keys, true
+	c.Base = keys
+	c.hasWritten = true
 
 	return !keys.IsChanging()
 }

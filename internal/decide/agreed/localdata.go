@@ -61,7 +61,8 @@ func (s *State) ChangeLocalData(found map[string]LocalData, ended []string, mast
 		if record.Node == "" {
 			record.Node = levels.NodeID(master.Node)
 		}
-		s.LocalData[unit], s.InSync[LocalSet(unit)] = record, newInSyncSet(master)
+		s.LocalData[unit] = record
+		s.InSync[LocalSet(unit)] = newInSyncSet(master)
 		if record.IsOptional {
 			delete(s.InSync, LocalSet(unit))
 		}

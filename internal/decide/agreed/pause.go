@@ -40,7 +40,8 @@ func (s *State) BeginPause(next Pause, over uint64, ended Operation) error {
 		return fmt.Errorf("%w: %v of %s by %s; wait until it ends", levels.ErrOperationInProgress, now.Kind, now.Owner, now.By)
 	}
 	if s.IsPaused() && s.Pause.ID != over {
-		if next.Since = s.Pause.Since; next.Reason == "" {
+		next.Since = s.Pause.Since
+		if next.Reason == "" {
 			next.Reason = s.Pause.Reason
 		}
 	}

@@ -53,7 +53,8 @@ func (w *Write) Next(current election.Value) (proposal string, final State, err 
 	}
 	next.Writes = slices.Insert(next.Writes[:min(len(next.Writes), maxWrites-1)], 0, w.ID)
 	if proposal, err = next.Encode(); err == nil {
-		w.base, w.hasProposed = current.Serial, true
+		w.base = current.Serial
+		w.hasProposed = true
 	}
 
 	return proposal, State{}, err

@@ -60,7 +60,8 @@ func Read(check Check) Reading {
 	reading := Reading{Sensor: sensor, HasNobodyToAsk: check.Untested, HasMissedReply: check.Failures > 0}
 	switch {
 	case check.State == "failing":
-		reading.Answer, reading.HasMissedReply = No, true
+		reading.Answer = No
+		reading.HasMissedReply = true
 	case check.State != "passing":
 		reading.IsPending = true
 	case !check.Untested:

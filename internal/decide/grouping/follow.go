@@ -82,13 +82,15 @@ func Next(m Machine, i Instance) (request machine.OperationRequested) {
 
 // nextShutdown lets the group's own master coordinate a shutdown of all nodes, so that its standbys outlast it.
 func nextShutdown(m Machine, i Instance) machine.OperationRequested {
-	request, running := m.Shutdown, i.Operation
+	request := m.Shutdown
+	running := i.Operation
 	isMoreUrgent := request.Force && !running.Force || request.CallbacksOnly && !running.CallbacksOnly
 	switch isOfAll := m.IsOfAll && !request.CallbacksOnly && request.By != ByLogind; {
 	case i.State.HasLeft(), running.Kind == levels.OperationShutdown && !isMoreUrgent:
 		return machine.OperationRequested{}
 	case isOfAll && !i.WasRefused:
-		request.Kind, request.KeepVoting = levels.OperationClusterShutdown, false
+		request.Kind = levels.OperationClusterShutdown
+		request.KeepVoting = false
 	}
 	if request.By != ByLogind { // with which noboot would cancel the shutdown
 		request.Mode = levels.ModeNoboot
@@ -138,7 +140,8 @@ func Hold(m Machine, i Instance) (hold mastership.Hold) {
 		hold.Problem = levels.NewProblem(levels.ProblemOtherCluster, levels.TakesNoRole+"the cluster has gone on without it")
 	}
 	if m.IsLocked && i.State == levels.StateInitializing || m.IsReplaced {
-		hold.Blocks, hold.Keeps = hold.Blocks|mastership.Serve, mastership.KeepsNothing
+		hold.Blocks = hold.Blocks | mastership.Serve
+		hold.Keeps = mastership.KeepsNothing
 	}
 
 	return hold

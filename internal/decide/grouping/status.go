@@ -43,7 +43,8 @@ func Needs(status *levels.Status, node levels.NodeID, present []levels.NodeID) s
 	if status.Pause != nil {
 		return "it is paused"
 	}
-	cluster, hasSuccessor := takeover.Of(status), false
+	cluster := takeover.Of(status)
+	hasSuccessor := false
 	for _, other := range status.Nodes {
 		switch isOther := other.Node != node; {
 		case other.Witness || !slices.Contains(present, other.Node):

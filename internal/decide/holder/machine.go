@@ -129,7 +129,8 @@ func (m *Machine) arm(now election.Instant, s *Situation, plan *Plan) {
 	switch {
 	case !s.IsRequired || !s.HasWatchdog || m.isArming || m.watchdog != 0 && m.armAt != 0:
 	case now >= m.armAt:
-		m.isArming, plan.MustArm = true, true
+		m.isArming = true
+		plan.MustArm = true
 	default:
 		plan.Wake = m.armAt
 	}
@@ -138,6 +139,8 @@ func (m *Machine) arm(now election.Instant, s *Situation, plan *Plan) {
 // NoteArmed records the timeout with which the watchdog runs for the term. It is 0 after a failure.
 func (m *Machine) NoteArmed(now election.Instant, term election.Term, timeout time.Duration) {
 	if term == m.term && m.isArming {
-		m.watchdog, m.isArming, m.armAt = timeout, false, now.Add(armRetryDelay)
+		m.watchdog = timeout
+		m.isArming = false
+		m.armAt = now.Add(armRetryDelay)
 	}
 }

@@ -69,7 +69,8 @@ func (m *Machine) collectWaits(s *Situation, plan *Plan) {
 		}
 		voter := election.Identity{Node: entry.Node, Voter: entry.Voter}
 		if evidence := s.Retirement(voter, entry.Term); evidence != election.EvidenceNone {
-			m.proven[entry.Node], plan.Proven = true, append(plan.Proven, Proven{entry.Node, evidence})
+			plan.Proven = append(plan.Proven, Proven{entry.Node, evidence})
+			m.proven[entry.Node] = true
 
 			continue
 		}

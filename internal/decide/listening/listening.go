@@ -44,11 +44,16 @@ func (s *Server) Listens(now time.Duration, processes Processes) {
 	if s.since == 0 || s.closedFor >= closedLooks {
 		s.since = now
 	}
-	s.seenAt, s.before, s.closedFor = now, processes, 0
+	s.seenAt = now
+	s.before = processes
+	s.closedFor = 0
 }
 
 // Closed records a look at which it had none.
-func (s *Server) Closed(processes Processes) { s.now, s.closedFor = processes, s.closedFor+1 }
+func (s *Server) Closed(processes Processes) {
+	s.now = processes
+	s.closedFor = s.closedFor + 1
+}
 
 // HasServed reports whether the unit has been a server after that time.
 func (s *Server) HasServed(after time.Duration) bool {
@@ -94,7 +99,8 @@ type Queue struct {
 // Observe records a look.
 func (q *Queue) Observe(now Backlog) {
 	mayHaveAccepted := now.CPUTime != q.last.CPUTime && !contains(now.Waiting, q.last.Waiting)
-	if q.idleFor++; q.last.Length == 0 || now.Length < q.last.Length || mayHaveAccepted {
+	q.idleFor++
+	if q.last.Length == 0 || now.Length < q.last.Length || mayHaveAccepted {
 		q.idleFor = 0
 	}
 	q.last = now

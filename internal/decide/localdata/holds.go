@@ -35,7 +35,8 @@ func Changes(state *agreed.State, services map[string]Service, master levels.Nod
 			ended = append(ended, unit)
 		case record.IsOptional && record.Node != master: // a set of this master would claim files that it lacks
 		case isKnown && record.IsOptional != service.IsOptional:
-			record.IsOptional, record.Node = service.IsOptional, master
+			record.IsOptional = service.IsOptional
+			record.Node = master
 			found[unit] = record
 		}
 	}

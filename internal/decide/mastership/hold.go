@@ -116,7 +116,8 @@ func (holds Holds) Reason() (reason levels.Problem) {
 			rank += len(kinds) + 1
 		}
 		if hold.Problem.Text != "" && (reason.Text == "" || rank < best) {
-			reason, best = hold.Problem, rank
+			reason = hold.Problem
+			best = rank
 		}
 	}
 

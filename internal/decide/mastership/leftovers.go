@@ -44,7 +44,9 @@ type leftovers struct {
 
 // add records more units. The next attempt covers all of them.
 func (l *leftovers) add(units []string) {
-	l.units, l.stopAt, l.isStopWanted = lists.Union(l.units, units), 0, false
+	l.units = lists.Union(l.units, units)
+	l.stopAt = 0
+	l.isStopWanted = false
 }
 
 // Traces is what a new agent finds of earlier ones.
@@ -57,7 +59,8 @@ type Traces struct {
 
 // Restore determines whether a new agent must ask systemd what runs.
 func (m *Machine) Restore(f *Facts, found Traces) {
-	left, wasMaster := &m.leftovers, f.IsRestored && f.View.Role == levels.RoleMaster
+	left := &m.leftovers
+	wasMaster := f.IsRestored && f.View.Role == levels.RoleMaster
 	left.isUnknown = !wasMaster && !f.IsAlone && (found.HadLease || !f.IsRestored && (!found.HasVote || found.MayHaveLed))
 	left.isInterrupted = wasMaster && !f.View.MasterReady
 	// A promote has left such a unit out, because the demote before it has failed to stop it.
@@ -73,7 +76,8 @@ func (m *Machine) StillRunning() []string { return m.leftovers.running }
 
 // followStuck reports whether a failed stop has kept clients waiting for StuckTime. A shutdown of the system has its own time limit.
 func (m *Machine) followStuck(f *Facts) bool {
-	left, view := &m.leftovers, f.View
+	left := &m.leftovers
+	view := f.View
 	isMaster := view.Role == levels.RoleMaster
 	if isMaster && view.MasterReady && !view.Recovery.Standing.Handicap.AffectsClients() || !isMaster && !m.HasLeftovers() {
 		left.hasFailed = false
@@ -109,17 +113,24 @@ func (m *Machine) NoteAction(action machine.Action, role levels.Role) {
 	switch action := action.(type) {
 	case machine.ReportSequenceStarted:
 		if role == levels.RoleMaster && action.Sequence != levels.Demote {
-			left.running, left.release, left.isFirstStart, left.isStopWanted = nil, nil, false, false
-			left.isInterrupted, left.isUnknown = left.isInterrupted || left.isUnknown, false
+			left.running = nil
+			left.release = nil
+			left.isFirstStart = false
+			left.isStopWanted = false
+			left.isInterrupted = left.isInterrupted || left.isUnknown
+			left.isUnknown = false
 		}
 	case machine.ReportMasterReady:
-		left.units, left.isInterrupted, left.isMounted = nil, false, false
+		left.units = nil
+		left.isInterrupted = false
+		left.isMounted = false
 	case machine.ReportSequenceFinished:
 		if action.Record.Sequence == levels.Demote && action.Record.From == levels.RoleMaster {
 			left.add(action.Record.Unstopped())
 			left.hasFailed = left.hasFailed || len(action.Record.Unstopped()) > 0
 			if left.isInterrupted && role != levels.RoleMaster {
-				left.isInterrupted, left.isUnknown = false, true
+				left.isInterrupted = false
+				left.isUnknown = true
 			}
 		}
 	default:
@@ -180,7 +191,8 @@ func (m *Machine) BeginStop(f *Facts, masterUnits []string) (stop Stop, isDue bo
 	if at, isSet := m.StopAt(f); !isSet || f.Now < at {
 		return Stop{}, false
 	}
-	left.isStopping, left.isStopWanted = true, true
+	left.isStopping = true
+	left.isStopWanted = true
 	if stop = (Stop{Units: left.units, IsSearch: left.isUnknown}); stop.IsSearch {
 		stop.Units = lists.Union(left.units, masterUnits)
 	}
@@ -199,16 +211,21 @@ func (m *Machine) IsStopWanted() bool { return m.leftovers.isStopWanted }
 // EndStop records the result of an attempt. If a release has waited for it, to is its successor, and Release or RefuseRelease must follow.
 func (m *Machine) EndStop(now levels.Instant, retry, running []string) (to levels.NodeID, isAwaited bool) {
 	left := &m.leftovers
-	if left.isStopping = false; !left.isStopWanted {
+	left.isStopping = false
+	if !left.isStopWanted {
 		return "", false
 	}
-	left.isStopWanted, left.stopAt = false, now.Add(StopInterval)
+	left.isStopWanted = false
+	left.stopAt = now.Add(StopInterval)
 	left.hasFailed = left.hasFailed || len(running) > 0
-	left.isUnknown, left.units, left.running = false, retry, running
+	left.isUnknown = false
+	left.units = retry
+	left.running = running
 	if left.release == nil {
 		return "", false
 	}
-	to, left.release = *left.release, nil
+	to = *left.release
+	left.release = nil
 
 	return to, true
 }

@@ -98,13 +98,19 @@ func (m *Machine) MayLead(lease election.Lease, now election.Instant) bool {
 func (m *Machine) Allow() { m.isAllowed = true }
 
 // Restart begins again for levels that no longer have their role.
-func (m *Machine) Restart() { m.followsElection, m.acceptedTerm = false, 0 }
+func (m *Machine) Restart() {
+	m.followsElection = false
+	m.acceptedTerm = 0
+}
 
 // NoteKilled records that the units of a mastership are being killed.
 func (m *Machine) NoteKilled(term election.Term) { m.killedTerm = term }
 
 // ForgetTerms prepares for another cluster, whose terms may be lower.
-func (m *Machine) ForgetTerms() { m.killedTerm, m.leftovers.lostTerm = 0, 0 }
+func (m *Machine) ForgetTerms() {
+	m.killedTerm = 0
+	m.leftovers.lostTerm = 0
+}
 
 // Decide records a decision of the election. hasEnded reports that it ends a mastership of this node.
 func (m *Machine) Decide(now levels.Instant, decided election.RoleDecided) (isNew, hasEnded bool) {
@@ -132,7 +138,9 @@ func (m *Machine) Decide(now levels.Instant, decided election.RoleDecided) (isNe
 	if m.isDecided && m.decision == decision {
 		return false, false
 	}
-	m.decision, m.isDecided, m.isUnsent = decision, true, true
+	m.decision = decision
+	m.isDecided = true
+	m.isUnsent = true
 
 	return true, hasEnded
 }
@@ -145,7 +153,9 @@ func (m *Machine) NoMasterAt() levels.Instant { return m.noMasterAt }
 
 // DecideNoMaster decides that there is no master, because none was found in time.
 func (m *Machine) DecideNoMaster(term levels.Term) {
-	m.decision, m.isDecided, m.isUnsent = machine.RoleChanged{Term: term}, true, true
+	m.decision = machine.RoleChanged{Term: term}
+	m.isDecided = true
+	m.isUnsent = true
 }
 
 // NoteProgress records how far the master is, and returns the events for the levels.

@@ -39,7 +39,8 @@ func (m *Machine) Release(f *Facts, to levels.NodeID, masterUnits []string) (ans
 			return slices.Contains([]string{".mount", ".automount", ".socket", ".path"}, unit[max(0, strings.LastIndexByte(unit, '.')):])
 		}
 		left.add(masterUnits)
-		left.isUnknown, left.isMounted = false, slices.ContainsFunc(left.units, isMount)
+		left.isUnknown = false
+		left.isMounted = slices.ContainsFunc(left.units, isMount)
 		left.units = slices.DeleteFunc(left.units, isMount)
 
 		return []machine.Event{machine.RoleReleased{Err: "systemd has not stopped its units yet"}}, false

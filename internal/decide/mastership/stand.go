@@ -82,7 +82,8 @@ func isGivingUpRole(view *levels.View) bool {
 // 0, since a master has other levels. During the promote of a master, Reached is the level of that run; the gate of
 // the other nodes ignores it after Complete.
 func Progress(view *levels.View) election.Progress {
-	isMaster, isUp := view.Role == levels.RoleMaster, view.State == levels.StateUp
+	isMaster := view.Role == levels.RoleMaster
+	isUp := view.State == levels.StateUp
 	if !isMaster && !isUp {
 		return election.Progress{}
 	}

@@ -11,7 +11,8 @@ import (
 func (m *Machine) Start(f *Facts, holds Holds) []machine.Event {
 	blocked := holds.blocked()
 	isDeclined := m.declines(f.View, blocked)
-	m.isUnsent, m.blocked = m.isUnsent || isDeclined != m.declines(f.View, m.blocked), blocked
+	m.isUnsent = m.isUnsent || isDeclined != m.declines(f.View, m.blocked)
+	m.blocked = blocked
 	if !m.HasRoleToSend() || blocked&Start != 0 && m.IsNewMaster(f.View) || m.delaysInit(f, blocked) {
 		return nil
 	}
@@ -20,14 +21,16 @@ func (m *Machine) Start(f *Facts, holds Holds) []machine.Event {
 	}
 	decision := m.decision
 	decision.Declined = isDeclined
-	if m.acceptedTerm = 0; decision.Role == levels.RoleMaster && !isDeclined {
+	m.acceptedTerm = 0
+	if decision.Role == levels.RoleMaster && !isDeclined {
 		m.acceptedTerm = decision.Term
 	}
 	events := []machine.Event{decision}
 	if !m.followsElection && m.progress.Master != "" {
 		events = append(events, m.progress)
 	}
-	m.followsElection, m.isUnsent = true, false
+	m.followsElection = true
+	m.isUnsent = false
 
 	return events
 }

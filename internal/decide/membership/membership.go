@@ -22,11 +22,14 @@ type Removal struct {
 // take the vote of a leaving node and continue with half of the others, so Force is accepted only with a master.
 func (r Removal) Check(status *levels.Status) error {
 	e := r.effect(status)
-	pronoun, noun := "it", "this node"
+	pronoun := "it"
+	noun := "this node"
 	if len(e.stopped)+len(e.silenced) > 1 {
-		pronoun, noun = "them", "these nodes"
+		pronoun = "them"
+		noun = "these nodes"
 	}
-	who, demand := lists.Join(slices.Concat(e.stopped, e.silenced), " "), "must stay"
+	who := lists.Join(slices.Concat(e.stopped, e.silenced), " ")
+	demand := "must stay"
 	if len(e.stopped) == 0 {
 		demand = "must keep voting"
 	}
@@ -93,9 +96,11 @@ func (r Removal) effect(status *levels.Status) (e effect) {
 			gained++
 		case !node.Vote:
 		case node.Alive && slices.Contains(r.Leaving, node.Node):
-			e.stopped, e.reachable = append(e.stopped, node.Node), e.reachable-node.Votes()
+			e.stopped = append(e.stopped, node.Node)
+			e.reachable = e.reachable - node.Votes()
 		case isVoter:
-			if e.remaining++; !node.Alive {
+			e.remaining++
+			if !node.Alive {
 				e.absent = append(e.absent, node.Node)
 			}
 		case node.Alive:

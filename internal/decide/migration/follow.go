@@ -92,9 +92,11 @@ func followCSSC(s *Sight) Duty {
 
 // neededClaims returns the number of nodes that should wait for an address when the old tool stops.
 func (s *Sight) neededClaims() int {
-	needed, masters := 1, []levels.NodeID(nil)
+	needed := 1
+	masters := []levels.NodeID(nil)
 	for _, a := range s.Record.Addresses {
-		switch masters = lists.AppendNew(masters, s.Record.Group(a.Group).Holder); {
+		masters = lists.AppendNew(masters, s.Record.Group(a.Group).Holder)
+		switch {
 		case a.Group != "" && !s.Own.Has(a): // the old tool might yet take it, beside the master of its group
 			return 0
 		case s.Claimed >= viceTimeout:

@@ -67,7 +67,9 @@ func Resume(reports Reports, listed []levels.NodeID, isApplied bool) *Command {
 	c := &Command{IsBack: !isApplied, isSwitched: true, isApplied: isApplied}
 	for _, report := range reports {
 		if record := report.Record; record != nil {
-			c.Plan, c.IsBack, c.isVerified = &record.Plan, c.IsBack || record.IsBack, c.isVerified || record.Phase == Done
+			c.Plan = &record.Plan
+			c.IsBack = c.IsBack || record.IsBack
+			c.isVerified = c.isVerified || record.Phase == Done
 		}
 	}
 	if c.Plan == nil {
@@ -188,7 +190,8 @@ func (c *Command) Succeeded(step Step) {
 func (c *Command) Failed(step Step, reports Reports) {
 	switch {
 	case (step.Action == Prove || step.Action == Drill) && len(c.Pending(reports)) > 0:
-		c.isVerified, c.isPostponed = false, true
+		c.isVerified = false
+		c.isPostponed = true
 	case step.Action == Revert, step.Action == Drain:
 		c.isStuck = true
 	case c.IsBack, step.Action == Finish:
@@ -209,7 +212,10 @@ func (c *Command) Interrupt() {
 }
 
 // turnBack skips a Revert that has nothing to undo, because the node that is left of a pair may have no quorum for it.
-func (c *Command) turnBack(mayBeApplied bool) { c.IsBack, c.isReverted = true, !mayBeApplied }
+func (c *Command) turnBack(mayBeApplied bool) {
+	c.IsBack = true
+	c.isReverted = !mayBeApplied
+}
 
 // Pending returns the nodes whose part is not known to be done at the end.
 func (c *Command) Pending(reports Reports) []levels.NodeID {

@@ -100,10 +100,18 @@ func (m *Machine) SetCarrier(has bool) {
 	if has == m.hasCarrier {
 		return
 	}
-	m.hasCarrier, m.hasAnswer, m.isOpen, m.silence, m.sinceTold = has, false, false, 0, tellEvery
-	m.isFailing, m.retested, m.gaps = m.isFailing && has, nil, 0
+	m.hasCarrier = has
+	m.hasAnswer = false
+	m.isOpen = false
+	m.silence = 0
+	m.sinceTold = tellEvery
+	m.isFailing = m.isFailing && has
+	m.retested = nil
+	m.gaps = 0
 	for _, n := range m.known {
-		n.isHeard, n.misses, n.askedAt = false, 0, 0
+		n.isHeard = false
+		n.misses = 0
+		n.askedAt = 0
 	}
 	m.SetGateway(m.gateway)
 }
@@ -113,7 +121,8 @@ func (m *Machine) SetGateway(ip netip.Addr) {
 	if old := m.find(m.gateway); old != nil && ip != m.gateway && !old.isHeard {
 		old.isWatched = false
 	}
-	if m.gateway = ip; ip.IsValid() {
+	m.gateway = ip
+	if ip.IsValid() {
 		gateway := m.learn(ip, "")
 		gateway.isWatched = gateway.isWatched || !m.hasAnswer
 	}
@@ -145,27 +154,40 @@ func (m *Machine) Answer(ip netip.Addr, hardware string) {
 	if n == nil || !m.hasCarrier {
 		return
 	}
-	if m.countGap(); m.isFailing || !m.hasAnswer {
+	m.countGap()
+	if m.isFailing || !m.hasAnswer {
 		m.silence = min(m.silence, failedSilence)
 	}
 	if n.isAskedAgain { // it was silent itself, so the port may have lost the answers of the others too
 		for _, other := range lists.Filter(m.known, isWatched) {
-			other.isAsked, other.misses = false, 0
+			other.isAsked = false
+			other.misses = 0
 		}
 	}
 	if m.isIsolated() { // nothing tells a port that loses packets from a gateway that limits its answers
 		m.gaps = 0
 	} else if m.silence > answerWeight {
-		n.hardware, n.isAsked, n.misses = hardware, false, 0
-		m.silence, m.retested, m.isOpen = m.silence-answerWeight, n, false
+		n.hardware = hardware
+		n.isAsked = false
+		n.misses = 0
+		m.silence = m.silence - answerWeight
+		m.retested = n
+		m.isOpen = false
 
 		return
 	}
 	if m.Result().Failures > 0 {
 		m.lossyUntil = m.questions + lossyFor
 	}
-	n.hardware, n.isWatched, n.isHeard, n.isAsked, n.misses = hardware, true, true, false, 0
-	m.hasAnswer, m.isFailing, m.isOpen, m.silence = true, false, false, 0
+	n.hardware = hardware
+	n.isWatched = true
+	n.isHeard = true
+	n.isAsked = false
+	n.misses = 0
+	m.hasAnswer = true
+	m.isFailing = false
+	m.isOpen = false
+	m.silence = 0
 	m.hasLostNode = m.hasLostNode && !m.isNode(n)
 	m.countMisses()
 	m.chooseWatched()
@@ -182,8 +204,10 @@ func (m *Machine) countGap() {
 
 // Next returns the question to ask now, if there is one.
 func (m *Machine) Next() (Question, bool) {
-	watched, outsider := m.leastAsked(isWatched), m.outsider()
-	mustTell, reserve := m.sinceTold >= tellEvery, m.reserve()
+	watched := m.leastAsked(isWatched)
+	outsider := m.outsider()
+	mustTell := m.sinceTold >= tellEvery
+	reserve := m.reserve()
 	switch other := m.nextOther(); {
 	case !m.hasCarrier:
 		return Question{}, false
@@ -234,15 +258,21 @@ func (m *Machine) questionTo(n *neighbor) Question {
 // Asked notes that the question of Next has been sent.
 func (m *Machine) Asked(q Question) {
 	n := m.find(q.Target)
-	m.questions, m.retested = m.questions+1, nil
+	m.questions = m.questions + 1
+	m.retested = nil
 	if q.IsForAll && m.sinceTold >= tellEvery {
 		m.sinceTold = 0
 		for _, other := range m.known {
 			other.isTold = false
 		}
 	}
-	if m.isOpen, m.wasToWatched = true, n != nil && (n.isWatched || q.IsForAll); n != nil {
-		n.isAskedAgain, n.isAsked, n.askedAt, n.isTold = n.isAsked, true, m.questions, n.isTold || q.IsForAll
+	m.isOpen = true
+	m.wasToWatched = n != nil && (n.isWatched || q.IsForAll)
+	if n != nil {
+		n.isAskedAgain = n.isAsked
+		n.isAsked = true
+		n.askedAt = m.questions
+		n.isTold = n.isTold || q.IsForAll
 	}
 }
 

@@ -125,7 +125,8 @@ func (t *table) leastAsked(matches func(*neighbor) bool) (best *neighbor) {
 func (t *table) countMisses() {
 	for _, n := range t.known {
 		if n.isAsked {
-			n.isAsked, n.misses = false, n.misses+1
+			n.isAsked = false
+			n.misses = n.misses + 1
 		}
 		if n.isWatched && n.isHeard && n.misses >= unwatchAfter && t.isNode(n) {
 			t.hasLostNode = true

@@ -93,10 +93,12 @@ func (v *Verdict) Step(term levels.Term, tests []Test, record *Record) {
 	v.Failed = tests[max(0, slices.IndexFunc(tests, func(t Test) bool { return t.HasEcho }))]
 	record.Note(term, v.Failed)
 	hasPassed := record.HasPassed(term) || slices.ContainsFunc(tests, func(t Test) bool { return t.HasPassed })
-	if v.faults++; !v.Failed.HasEcho || !hasPassed {
+	v.faults++
+	if !v.Failed.HasEcho || !hasPassed {
 		v.faults = 0
 	}
-	if v.failures++; v.failures >= fall {
+	v.failures++
+	if v.failures >= fall {
 		v.State = levels.CheckFailing
 	}
 }

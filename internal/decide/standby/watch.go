@@ -53,7 +53,9 @@ type record struct {
 // Observe replaces the subjects, and returns those to probe now. Each needs a call of NoteProbe.
 func (w *Watch) Observe(now levels.Instant, subjects []Subject) (due []levels.NodeID) {
 	former := w.records
-	w.now, w.order, w.records = now, w.order[:0], make(map[levels.NodeID]*record, len(subjects))
+	w.now = now
+	w.order = w.order[:0]
+	w.records = make(map[levels.NodeID]*record, len(subjects))
 	for _, subject := range subjects {
 		r := former[subject.Node]
 		if r == nil {
@@ -62,12 +64,15 @@ func (w *Watch) Observe(now levels.Instant, subjects []Subject) (due []levels.No
 		if !r.IsBehind || r.Serial != subject.Serial {
 			r.behindSince = now
 		}
-		if r.Subject = subject; !r.NeedsProbe {
+		r.Subject = subject
+		if !r.NeedsProbe {
 			r.closedProbes = 0
 		} else if !r.isProbing && now >= r.probeAt {
-			r.isProbing, due = true, append(due, r.Node)
+			r.isProbing = true
+			due = append(due, r.Node)
 		}
-		w.order, w.records[r.Node] = append(w.order, r), r
+		w.order = append(w.order, r)
+		w.records[r.Node] = r
 	}
 
 	return due
@@ -79,10 +84,12 @@ func (w *Watch) NoteProbe(now levels.Instant, probe Probe) {
 	if r == nil {
 		return
 	}
-	r.isProbing, r.probeAt = false, now.Add(recheckInterval)
+	r.isProbing = false
+	r.probeAt = now.Add(recheckInterval)
 	switch {
 	case probe.IsOpen: // all open ports are due at the same time, so that an idle node wakes up once
-		r.closedProbes, r.probeAt = 0, now.Add(probeInterval-now.Sub(0)%probeInterval)
+		r.closedProbes = 0
+		r.probeAt = now.Add(probeInterval - now.Sub(0)%probeInterval)
 	case probe.IsKnown:
 		r.closedProbes = min(r.closedProbes+1, minClosedProbes)
 	case r.closedProbes < minClosedProbes:
@@ -94,7 +101,8 @@ func (w *Watch) NoteProbe(now levels.Instant, probe Probe) {
 func (w *Watch) Deadline() (at levels.Instant, isNeeded bool) {
 	add := func(applies bool, next levels.Instant) {
 		if applies && (!isNeeded || next < at) {
-			at, isNeeded = next, true
+			at = next
+			isNeeded = true
 		}
 	}
 	for _, r := range w.order {

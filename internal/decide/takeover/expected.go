@@ -23,7 +23,8 @@ func MarkExpected(status *levels.Status, checks []string) {
 
 		return faults
 	}
-	status.Faults, status.Nodes = mark(status.Faults), slices.Clone(status.Nodes)
+	status.Faults = mark(status.Faults)
+	status.Nodes = slices.Clone(status.Nodes)
 	for i := range status.Nodes {
 		status.Nodes[i].Faults = mark(status.Nodes[i].Faults)
 	}

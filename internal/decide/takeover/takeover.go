@@ -120,7 +120,9 @@ type Evidence struct {
 // Obstacles returns everything that keeps a node from taking over now, for any purpose.
 func (c Cluster) Obstacles(node levels.NodeView, known Evidence) (list Obstacles) {
 	if own := Reported(&node); mastership.BarsTakeover(own.Kind) { // a client has only Problem
-		node.Trouble, node.TroubleKind, node.Barred = own.Text, own.Kind, node.Barred || own.Kind == levels.ProblemPromoteFailed
+		node.Trouble = own.Text
+		node.TroubleKind = own.Kind
+		node.Barred = node.Barred || own.Kind == levels.ProblemPromoteFailed
 	}
 	isWithdrawn := refresh(&node, known.Election)
 	for _, problem := range node.TakeoverObstacles() {
@@ -180,7 +182,8 @@ func refresh(node *levels.NodeView, seen *election.View) (isWithdrawn bool) {
 		if node.Barred {
 			node.Trouble = ""
 		}
-		node.Qualified, node.Barred = true, false
+		node.Qualified = true
+		node.Barred = false
 	}
 
 	return leads && !readiness.Qualified
@@ -188,7 +191,8 @@ func refresh(node *levels.NodeView, seen *election.View) (isWithdrawn bool) {
 
 // ofRecord classifies an obstacle that the record of the node shows by itself.
 func (c Cluster) ofRecord(node *levels.NodeView, problem levels.Problem) Obstacle {
-	o, kind := Obstacle{Problem: problem, purposes: unelectable.purposes()}, problem.Kind
+	o := Obstacle{Problem: problem, purposes: unelectable.purposes()}
+	kind := problem.Kind
 	isOfState := kind == levels.ProblemWrongState || kind == levels.ProblemLocked // a shutdown disqualifies, too
 	switch {
 	case kind == levels.ProblemNotEligible:
@@ -208,13 +212,21 @@ func (c Cluster) ofRecord(node *levels.NodeView, problem levels.Problem) Obstacl
 	case kind == levels.ProblemCannotVote && c.ByProbe:
 		o.purposes = unready.purposes()
 	case kind == levels.ProblemHeld && node.Node == c.Vice && node.State == levels.StateUp: // else the election would not have chosen it
-		o.Brief, o.Details, o.purposes = "is held in its promote", explain(node), heldVice.purposes()
+		o.Brief = "is held in its promote"
+		o.Details = explain(node)
+		o.purposes = heldVice.purposes()
 	case mastership.BarsTakeover(kind):
-		o.Brief, o.Hold, o.Details = "takes no role ("+string(kind)+")", node.Trouble, explain(node)
+		o.Brief = "takes no role (" + string(kind) + ")"
+		o.Hold = node.Trouble
+		o.Details = explain(node)
 	case kind == levels.ProblemNotInSync:
-		o.Brief, o.Hold, o.Details = "is not in sync", "it is not in sync for "+strings.Join(node.OutOfSync, ", "), advice.ListSets
+		o.Brief = "is not in sync"
+		o.Hold = "it is not in sync for " + strings.Join(node.OutOfSync, ", ")
+		o.Details = advice.ListSets
 	case kind == levels.ProblemStateLags:
-		o.Brief, o.Hold, o.Details = "lacks the current cluster state", "it does not catch up with the cluster state", advice.Status
+		o.Brief = "lacks the current cluster state"
+		o.Hold = "it does not catch up with the cluster state"
+		o.Details = advice.Status
 	case kind == levels.ProblemConfigDiffers:
 		o.purposes = differs.purposes()
 	default:

@@ -65,7 +65,8 @@ func MarkClaimants(peers []recovery.Peer, describe func(levels.NodeID) Claimant)
 		claimant := describe(peers[i].Node)
 		peers[i].MayClaim = claimant.mayClaim()
 		if peers[i].MayClaim {
-			peers[i].CanTakeOver, peers[i].IsTwin = false, claimant.IsTwin
+			peers[i].CanTakeOver = false
+			peers[i].IsTwin = claimant.IsTwin
 		}
 	}
 	if slices.ContainsFunc(peers, func(peer recovery.Peer) bool { return peer.CanTakeOver }) {

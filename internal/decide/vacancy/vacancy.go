@@ -52,19 +52,22 @@ func (t *Test) Note(known agreed.Probe, isMaster bool, result addressunit.ProbeR
 		return known, flawInterval
 	}
 	isRight := isMaster == (result.User == "")
-	if t.failures++; isRight {
+	t.failures++
+	if isRight {
 		t.failures = 0
 	} else if t.failures < failuresForFlaw {
 		return known, RetryInterval
 	}
 	next := known
-	switch t.flaw = ""; {
+	t.flaw = ""
+	switch {
 	case isMaster:
 		next.Stranger = result.User
 	case !isRight:
 		t.flaw = cmp.Or(result.Doubt, unansweredText(known))
 	case result.User != known.Stranger:
-		next.IsProven, t.twin = true, result.User
+		next.IsProven = true
+		t.twin = result.User
 	}
 	switch {
 	case next != known:

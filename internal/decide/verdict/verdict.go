@@ -70,7 +70,8 @@ func New(order checkwire.Order) *Machine {
 func (m *Machine) Step(a Attempt) {
 	isRestarted := !m.attemptedAt.IsZero() && a.UnitStarted.After(m.attemptedAt)
 	if a.HasExited {
-		a.Kind, m.result.Failure = "", ""
+		a.Kind = ""
+		m.result.Failure = ""
 	} else if a.Kind == "" && (a.IsOccupied || m.cpuTime > 0 && a.CPUTime > m.cpuTime) { // it may obey SIGTERM, and save its data
 		a.Kind = levels.CheckBusy
 	}
@@ -82,7 +83,9 @@ func (m *Machine) Step(a Attempt) {
 	} else if m.missedSince.IsZero() {
 		m.missedSince = a.At
 	}
-	if m.attemptedAt, m.cpuTime = a.At, a.CPUTime; a.Idle != "" {
+	m.attemptedAt = a.At
+	m.cpuTime = a.CPUTime
+	if a.Idle != "" {
 		m.enter(levels.CheckIdle, a.Idle)
 		m.occupiedFor = 0
 
@@ -102,15 +105,20 @@ func (m *Machine) Step(a Attempt) {
 // pass counts a passed attempt. Only a failing check must rise, so that a start is not delayed.
 func (m *Machine) pass() {
 	m.cpuTime = 0 // the work for this answer says nothing about a hang after it
-	if m.streak++; m.result.State != levels.CheckFailing || m.streak >= m.order.Check.Rise {
-		m.isUp, m.order.HasPassed, m.occupiedFor, m.result.HasBacklog = true, true, 0, false
+	m.streak++
+	if m.result.State != levels.CheckFailing || m.streak >= m.order.Check.Rise {
+		m.isUp = true
+		m.order.HasPassed = true
+		m.occupiedFor = 0
+		m.result.HasBacklog = false
 		m.enter(levels.CheckPassing, "")
 	}
 }
 
 func (m *Machine) fail(a Attempt) {
 	m.result.HasBacklog = m.result.HasBacklog || a.HasBacklog
-	if m.occupiedFor = max(m.occupiedFor-1, 0); a.IsOccupied && !isAnswer(a.Kind) {
+	m.occupiedFor = max(m.occupiedFor-1, 0)
+	if a.IsOccupied && !isAnswer(a.Kind) {
 		m.occupiedFor = m.order.Check.Fall + 1
 	}
 	switch {
@@ -122,7 +130,8 @@ func (m *Machine) fail(a Attempt) {
 			m.result.Failure = a.Kind // its first answer says more than the silence before
 		}
 	default:
-		if m.streak++; m.streak == 1 || m.result.Failure == "" { // one answer shows that the process is not silent
+		m.streak++
+		if m.streak == 1 || m.result.Failure == "" { // one answer shows that the process is not silent
 			m.result.Failure = a.Kind
 		}
 		if a.IsReloading && (m.streak >= m.order.Check.Fall || m.result.State == levels.CheckUnknown) {
@@ -138,7 +147,9 @@ func isAnswer(kind levels.CheckFailure) bool {
 }
 
 func (m *Machine) failAgain(a Attempt) {
-	if m.streak, m.otherKinds = 0, m.otherKinds+1; a.Kind == m.result.Failure {
+	m.streak = 0
+	m.otherKinds = m.otherKinds + 1
+	if a.Kind == m.result.Failure {
 		m.otherKinds = 0
 	}
 	if m.otherKinds >= m.order.Check.Fall || m.otherKinds == 0 && a.At.Sub(m.outputAt) >= outputInterval {
@@ -163,7 +174,11 @@ func (m *Machine) startPeriod(a Attempt) time.Duration {
 }
 
 func (m *Machine) enter(state levels.CheckState, output string) {
-	m.result.State, m.result.Output, m.outputAt, m.streak, m.otherKinds = state, output, m.attemptedAt, 0, 0
+	m.result.State = state
+	m.result.Output = output
+	m.outputAt = m.attemptedAt
+	m.streak = 0
+	m.otherKinds = 0
 }
 
 // Result returns the verdict. By the failed attempts of a check that still passes, a master recognizes a fault that this node is about
@@ -174,9 +189,12 @@ func (m *Machine) Result() checkwire.Result {
 		result.Failures = m.streak
 	}
 	if result.State == levels.CheckFailing {
-		result.SinceStart, result.IsOccupied = !m.isUp && m.order.Check.Unit != "", m.occupiedFor > 0
+		result.SinceStart = !m.isUp && m.order.Check.Unit != ""
+		result.IsOccupied = m.occupiedFor > 0
 	} else {
-		result.Failure, result.StopTime, result.HasBacklog = "", 0, false
+		result.Failure = ""
+		result.StopTime = 0
+		result.HasBacklog = false
 	}
 	// The attempts on a unit that comes up follow each other quickly, so their time counts and not their number.
 	fallTime := max(time.Duration(m.order.Check.Fall-1)*m.order.Check.Interval, time.Second)

@@ -40,7 +40,8 @@ func isOutside(status *levels.Status) bool {
 // findConditions returns the conditions of a status, a missing master first.
 func (m *Machine) findConditions(status *levels.Status) []finding {
 	var found []finding
-	isInside, isForming := !isOutside(status), m.state.Master == ""
+	isInside := !isOutside(status)
+	isForming := m.state.Master == ""
 	if isInside && status.Master == "" {
 		notice := Notice{Event: MasterLost, Text: masterText(status), PreviousMaster: m.state.Master, Severity: levels.SeverityError}
 		if status.Why != "" {
@@ -109,7 +110,8 @@ func endOf(began Notice, status *levels.Status) Notice {
 
 		return Notice{Event: MasterChanged, Text: text, Node: status.Master, PreviousMaster: began.PreviousMaster}
 	case ProblemBegan:
-		began.Event, began.Text = ProblemEnded, "solved: "+began.Text
+		began.Event = ProblemEnded
+		began.Text = "solved: " + began.Text
 
 		return began
 	default: // NodeLost or NodeLeft

@@ -128,7 +128,8 @@ func (m *Machine) Deadline() levels.Instant { return min(m.deadline, m.state.Out
 
 // Step returns the notice to deliver now, or nil. It returns no other until Finish is called.
 func (m *Machine) Step(seen Observation) *Notice {
-	m.seen, m.deadline = seen, Never
+	m.seen = seen
+	m.deadline = Never
 	if isOutside(seen.Status) {
 		m.forgetCluster()
 	} else {
@@ -159,7 +160,9 @@ func (m *Machine) Finish(now levels.Instant, isDelivered bool) {
 func (m *Machine) Retry() { m.state.Outbox.RetryAt = 0 }
 
 func (m *Machine) forgetCluster() {
-	m.state.Master, m.state.Term, m.state.StartedAt = "", 0, 0
+	m.state.Master = ""
+	m.state.Term = 0
+	m.state.StartedAt = 0
 	m.state.Conditions = slices.DeleteFunc(m.state.Conditions, func(c *condition) bool { return !c.Subject.IsLocal })
 }
 
@@ -174,13 +177,15 @@ func (m *Machine) hasPassed(at levels.Instant) bool {
 
 // followMaster reports a mastership of this node when its services are ready, and at the latest after the delay.
 func (m *Machine) followMaster() {
-	status, previous := m.seen.Status, m.state.Master
+	status := m.seen.Status
+	previous := m.state.Master
 	if status.Master == "" || status.Master == previous && status.Term == m.state.Term {
 		return
 	}
 	if status.Master == status.Node && (!m.isFresh || !status.Ready) {
 		if m.electedTerm != status.Term {
-			m.electedTerm, m.electedAt = status.Term, m.seen.Now
+			m.electedTerm = status.Term
+			m.electedAt = m.seen.Now
 		}
 		m.isTakeover = m.isTakeover || m.seen.IsUnplanned
 		if !status.IsServing() && !m.hasPassed(m.electedAt.Add(m.seen.Filter.Delay)) {
@@ -199,7 +204,9 @@ func (m *Machine) followMaster() {
 		}
 		m.report(m.complete(notice, m.electedAt))
 	}
-	m.state.Master, m.state.Term, m.isTakeover = status.Master, status.Term, false
+	m.state.Master = status.Master
+	m.state.Term = status.Term
+	m.isTakeover = false
 }
 
 // match gives each finding its condition. Problems can share a subject and change their text, so equal texts match first.
@@ -207,15 +214,18 @@ func (m *Machine) match(findings []finding) {
 	texts := make(map[*condition]string, len(m.state.Conditions))
 	bySubject := make(map[subject][]*condition, len(m.state.Conditions))
 	for _, c := range m.state.Conditions {
-		if texts[c] = c.Began.Text; c.found != nil {
+		texts[c] = c.Began.Text
+		if c.found != nil {
 			texts[c] = c.found.notice.Text
 		}
-		bySubject[c.Subject], c.found = append(bySubject[c.Subject], c), nil
+		bySubject[c.Subject] = append(bySubject[c.Subject], c)
+		c.found = nil
 	}
 	take := func(f finding, needsText bool) bool {
 		for _, c := range bySubject[f.subject] {
 			if c.found == nil && (!needsText || texts[c] == f.notice.Text) {
-				c.found, c.wasFound = &f, true
+				c.found = &f
+				c.wasFound = true
 
 				return true
 			}
@@ -238,22 +248,29 @@ func (m *Machine) settle(c *condition) {
 		return
 	}
 	if !c.IsActive && m.seen.isLeftToCluster(c.Subject) {
-		c.isChanging, m.deadline = false, min(m.deadline, m.seen.Now.Add(m.seen.Filter.Delay)) // a change of that status causes no step
+		c.isChanging = false
+		m.deadline = min(m.deadline, m.seen.Now.Add(m.seen.Filter.Delay)) // a change of that status causes no step
 
 		return
 	}
 	if !c.isChanging {
-		c.isChanging, c.changedAt, c.isInherited = true, m.seen.Now, m.isFresh
+		c.isChanging = true
+		c.changedAt = m.seen.Now
+		c.isInherited = m.isFresh
 	}
 	if !m.hasLasted(c) {
 		return
 	}
 	notice := endOf(c.Began, m.seen.Status)
-	if c.IsActive, c.isChanging = !c.IsActive, false; c.IsActive {
+	c.IsActive = !c.IsActive
+	c.isChanging = false
+	if c.IsActive {
 		notice = c.found.notice
-		c.Began, c.Reporter = notice, ""
+		c.Began = notice
+		c.Reporter = ""
 	}
-	c.Standby, c.StandbyUntil = new(m.complete(notice, c.changedAt)), m.seen.Now.Add(standbyLeases*m.seen.Lease)
+	c.Standby = new(m.complete(notice, c.changedAt))
+	c.StandbyUntil = m.seen.Now.Add(standbyLeases * m.seen.Lease)
 	if notice.Event == MasterLost {
 		m.state.Term = 0 // so that the next master is reported, even that of the same term
 	}
@@ -290,7 +307,9 @@ func (m *Machine) needsEnd(c *condition) bool {
 
 // complete adds the facts that all notices have.
 func (m *Machine) complete(notice Notice, at levels.Instant) Notice {
-	notice.Time, notice.Master, notice.Term = m.seen.Calendar.Add(at.Sub(m.seen.Now)), m.seen.Status.Master, m.seen.Status.Term
+	notice.Time = m.seen.Calendar.Add(at.Sub(m.seen.Now))
+	notice.Master = m.seen.Status.Master
+	notice.Term = m.seen.Status.Term
 
 	return notice
 }
@@ -321,7 +340,9 @@ func (m *Machine) assign(c *condition) {
 	} else if !m.hasPassed(c.StandbyUntil) {
 		return
 	}
-	c.Standby, c.StandbyUntil, c.IsOwed = nil, 0, false
+	c.Standby = nil
+	c.StandbyUntil = 0
+	c.IsOwed = false
 }
 
 // responsibleNode returns the node that reports the next event of a condition. It is "" during a change of master.

@@ -35,9 +35,11 @@ type outbox struct {
 func (o *outbox) restore(isSameBoot bool) {
 	for len(o.Queue) > 0 && (o.IsDelivering || !isSameBoot) {
 		o.miss(o.Queue[0])
-		o.Queue, o.IsDelivering = o.Queue[1:], false
+		o.Queue = o.Queue[1:]
+		o.IsDelivering = false
 	}
-	if o.IsDelivering = false; !isSameBoot {
+	o.IsDelivering = false
+	if !isSameBoot {
 		*o = outbox{Missed: o.Missed}
 	}
 }
@@ -46,7 +48,8 @@ func (o *outbox) restore(isSameBoot bool) {
 func (o *outbox) allowedAt() levels.Instant { return o.RefilledAt.Add(-(maxBurst - 1) * rateInterval) }
 
 func (o *outbox) admit(now levels.Instant, notice Notice) {
-	o.Queue, o.RefilledAt = append(o.Queue, notice), max(o.RefilledAt, now).Add(rateInterval)
+	o.Queue = append(o.Queue, notice)
+	o.RefilledAt = max(o.RefilledAt, now).Add(rateInterval)
 }
 
 // add queues a notice, or leaves it to the summary. A summary that is due goes first, so that a storm cannot delay it.
@@ -103,10 +106,12 @@ func (o *outbox) next(seen Observation) *Notice {
 
 func (o *outbox) finish(now levels.Instant, isDelivered bool) {
 	notice := o.Queue[0]
-	o.Queue, o.IsDelivering = o.Queue[1:], false
+	o.Queue = o.Queue[1:]
+	o.IsDelivering = false
 	switch {
 	case isDelivered && notice.Event == Summary:
-		o.RetryAt, o.RetryDelay = 0, 0
+		o.RetryAt = 0
+		o.RetryDelay = 0
 	case !isDelivered && notice.Event == Summary:
 		o.RetryDelay = min(2*max(o.RetryDelay, minRetryDelay), maxRetryDelay)
 		o.RetryAt = now.Add(o.RetryDelay)

@@ -42,8 +42,14 @@ func Standing(status *levels.Status) []levels.Problem {
 // Local is Attention without the problems of master, quorum and other nodes.
 func Local(status *levels.Status) []levels.Problem {
 	alone := *status
-	alone.Nodes, alone.Headless, alone.Quorate, alone.Why, alone.Outage = nil, false, true, "", ""
-	alone.Clusters, alone.Replication, alone.Pause = nil, nil, nil
+	alone.Nodes = nil
+	alone.Headless = false
+	alone.Quorate = true
+	alone.Why = ""
+	alone.Outage = ""
+	alone.Clusters = nil
+	alone.Replication = nil
+	alone.Pause = nil
 
 	return slices.DeleteFunc(Attention(&alone), func(p levels.Problem) bool {
 		return (IsOfHooksOrRoutes(p) || p.Kind == levels.ProblemMemberFailed && p.Node != "") && p.Node != status.Node

@@ -54,7 +54,8 @@ func masterProblems(status *levels.Status) []levels.Problem {
 		text += ": the services of the master role cannot start" + groupsFirst(status)
 		commands := []string{advice.Explain}
 		if unlock := unlockCommand(status); unlock != "" {
-			text, commands = text+"; each reachable node that could be master is locked; run: "+unlock, append(commands, unlock)
+			text = text + "; each reachable node that could be master is locked; run: " + unlock
+			commands = append(commands, unlock)
 		}
 		if HasSeveralVoters(status) {
 			text += "; details: " + advice.Explain

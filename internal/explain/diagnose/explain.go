@@ -53,7 +53,8 @@ func (e Explainer) Node(status *levels.Status, node levels.NodeView) []Reason {
 	if reason, applies := NotListed(status); applies {
 		return []Reason{reason}
 	}
-	if e = e.on(status); node.Witness {
+	e = e.on(status)
+	if node.Witness {
 		return []Reason{witnessReason(node), masterReason(status), e.quorumReason(status)}
 	}
 	if split, exists := SplitOf(status); exists && (node.OtherCluster || !IsKept(status)) {

@@ -102,7 +102,8 @@ func (e Explainer) Decision(status *levels.Status, d levels.Decision) Reason {
 }
 
 func stepText(d levels.Decision, when string, isTargetAlive bool) string {
-	if when = " " + when; d.TakenAt != 0 {
+	when = " " + when
+	if d.TakenAt != 0 {
 		when = ""
 	}
 	cause := ""

@@ -82,7 +82,8 @@ func holdReason(node levels.NodeView, hold levels.Problem) Reason {
 
 // viceReason says whether the vice would take over from the master.
 func viceReason(status *levels.Status, node levels.NodeView) Reason {
-	name, master := string(node.Node), orDash(string(status.Master))
+	name := string(node.Node)
+	master := orDash(string(status.Master))
 	left, all := takeover.Of(status).VotesWithout(status.Master)
 	switch {
 	case node.Self && status.Why != "":

@@ -68,7 +68,8 @@ func failoverObstacle(status *levels.Status) string {
 	var unsaved []levels.NodeID
 	for i := range status.Nodes {
 		if node := &status.Nodes[i]; node.Node != status.Master && node.Vote && CannotVote(*node) {
-			left, unsaved = left-node.Votes(), append(unsaved, node.Node)
+			left = left - node.Votes()
+			unsaved = append(unsaved, node.Node)
 		}
 	}
 	if s := status.Succession; s != nil && !s.Ready {

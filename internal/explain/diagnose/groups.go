@@ -19,7 +19,8 @@ func InGroup(group string, problem levels.Problem) levels.Problem {
 		return advice.InGroup(group, text)
 	}
 	if group != "" {
-		problem.Text, problem.Commands = reword(problem.Text), lists.Map(problem.Commands, reword)
+		problem.Text = reword(problem.Text)
+		problem.Commands = lists.Map(problem.Commands, reword)
 	}
 
 	return problem
@@ -36,7 +37,8 @@ func IsIdle(status *levels.Status) bool {
 // excuseIdle makes it a warning that the default group has no master, if all services are in other groups.
 func excuseIdle(status *levels.Status, problem levels.Problem) levels.Problem {
 	if len(status.Groups) > 0 && (problem.Kind == levels.ProblemNoMaster || problem.Kind == levels.ProblemNoQuorum) && IsIdle(status) {
-		problem.Severity, problem.Text = levels.SeverityWarning, "the default group, which has no services: "+problem.Text
+		problem.Severity = levels.SeverityWarning
+		problem.Text = "the default group, which has no services: " + problem.Text
 	}
 
 	return problem
@@ -66,7 +68,8 @@ func OfGroups(status *levels.Status) (list []levels.Problem) {
 			} else if slices.ContainsFunc(shown, isSame) {
 				continue
 			}
-			problem.Kind, problem.Text = kind, "group "+group.Name+": "+problem.Text
+			problem.Kind = kind
+			problem.Text = "group " + group.Name + ": " + problem.Text
 			list = append(list, problem)
 		}
 	}

@@ -8,7 +8,8 @@ func GuaranteeOf(status *levels.Status) levels.Guarantee {
 		return levels.Guarantee{Kind: kind, Text: "one master at most; " + text}
 	}
 	eligible := NodeNames(status.Nodes, func(n levels.NodeView) bool { return n.Eligible && !n.Unlisted })
-	s, self := status.Succession, FindNode(status.Nodes, status.Node)
+	s := status.Succession
+	self := FindNode(status.Nodes, status.Node)
 	switch isElected := shouldElectSuccessor(status); {
 	case status.Election == ElectionAway, status.WhyKind == levels.ProblemNotListed:
 		return levels.Guarantee{}

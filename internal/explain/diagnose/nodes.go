@@ -26,7 +26,8 @@ func HasSeveralVoters(status *levels.Status) bool { return status.Voters > 1 || 
 // votesText describes how many votes are reachable and needed, such as "1 of 3 voters are reachable, 2 are needed".
 func votesText(status *levels.Status) (text string, enough bool) {
 	reachable, known := levels.CountVotes(status.Nodes)
-	all, unit := max(known, status.Votes), "voters"
+	all := max(known, status.Votes)
+	unit := "voters"
 	if all != status.Voters {
 		unit = "votes"
 	}

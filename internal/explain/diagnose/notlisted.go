@@ -13,12 +13,15 @@ import (
 // MarkNotListed records in a status that the named nodes run, and reject its node because their node table lacks it.
 func MarkNotListed(status *levels.Status, rejectedBy []levels.NodeID) {
 	const text = "rejects this node, which is not in its node table"
-	status.Why, status.WhyKind = "this node is not in the node table of "+JoinNodes(rejectedBy, ", "), levels.ProblemNotListed
+	status.Why = "this node is not in the node table of " + JoinNodes(rejectedBy, ", ")
+	status.WhyKind = levels.ProblemNotListed
 	for i := range status.Nodes {
 		if node := &status.Nodes[i]; node.Self {
-			node.Why, node.Problem = status.Why, levels.NewProblem(status.WhyKind, status.Why).WithNode(node.Node)
+			node.Why = status.Why
+			node.Problem = levels.NewProblem(status.WhyKind, status.Why).WithNode(node.Node)
 		} else if slices.Contains(rejectedBy, node.Node) {
-			node.Why, node.Problem = text, levels.NewProblem(status.WhyKind, text).WithNode(node.Node)
+			node.Why = text
+			node.Problem = levels.NewProblem(status.WhyKind, text).WithNode(node.Node)
 		}
 	}
 }

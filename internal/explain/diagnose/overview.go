@@ -46,7 +46,8 @@ func NodesToAsk(here *levels.Status) []levels.NodeID {
 // have the services of this one, in an unknown state.
 func NewOverview(here *levels.Status, others map[levels.NodeID]*levels.Status) Overview {
 	var o Overview
-	asked, isComplete := NodesToAsk(here), true
+	asked := NodesToAsk(here)
+	isComplete := true
 	for _, node := range here.Nodes {
 		switch there := others[node.Node]; {
 		case node.Self:
@@ -106,13 +107,18 @@ func (o *Overview) addUnknown(here *levels.Status, node levels.NodeView) {
 	for _, service := range here.Services {
 		role, notRole := levels.ParseRole(service.Target.Group)
 		if service.Kind != levels.ServiceComponent && (role == node.Role || notRole != nil && node.Eligible) {
-			service.Node, service.State, service.Reason, service.Wanted = node.Node, levels.ServiceUnknown, reason, true
-			o.Services, units[service.Unit] = append(o.Services, service), true
+			service.Node = node.Node
+			service.State = levels.ServiceUnknown
+			service.Reason = reason
+			service.Wanted = true
+			o.Services = append(o.Services, service)
+			units[service.Unit] = true
 		}
 	}
 	for _, check := range here.Checks {
 		if units[check.Unit] && node.Eligible {
-			check.State, check.Output = levels.CheckUnknown, reason
+			check.State = levels.CheckUnknown
+			check.Output = reason
 			o.Checks = append(o.Checks, NodeCheck{Node: node.Node, CheckView: check})
 		}
 	}
@@ -130,8 +136,10 @@ func (o *Overview) addNowhere(here *levels.Status, isComplete bool) {
 		if listed[service.Name] || notRole == nil && !role.Leads() {
 			continue
 		}
-		if service.Node = ""; !isComplete {
-			service.State, service.Reason = levels.ServiceUnknown, "it may run on a node that does not answer"
+		service.Node = ""
+		if !isComplete {
+			service.State = levels.ServiceUnknown
+			service.Reason = "it may run on a node that does not answer"
 		}
 		o.Services = append(o.Services, service)
 	}

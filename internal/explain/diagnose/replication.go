@@ -84,9 +84,11 @@ func SizeText(bytes int64) string {
 	case bytes < step:
 		return strconv.FormatInt(bytes, 10) + " B"
 	}
-	size, prefixes := float64(bytes)/step, "kMGTPE"
+	size := float64(bytes) / step
+	prefixes := "kMGTPE"
 	for size >= step {
-		size, prefixes = size/step, prefixes[1:]
+		size = size / step
+		prefixes = prefixes[1:]
 	}
 
 	return fmt.Sprintf("%.1f %cB", size, prefixes[0])

@@ -24,7 +24,8 @@ func WordDecisions(node levels.NodeID, group string, decisions []levels.Decision
 		d := &decisions[i]
 		row, _ := lists.Find(ruleTexts(), func(row ruleText) bool { return row.rule == d.Rule })
 		isWaiting := d.TakenAt == 0 && (d.IsWithheld || d.At != 0)
-		if d.Why = row.why; isWaiting && row.advise != nil {
+		d.Why = row.why
+		if isWaiting && row.advise != nil {
 			d.Advice = advice.InGroup(group, row.advise(d, node))
 		}
 	}

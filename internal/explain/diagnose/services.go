@@ -47,7 +47,8 @@ func OutageText(status *levels.Status) string {
 	if status.MayBeServing() {
 		return "clients may not reach the service: " + status.Outage
 	}
-	count, hasClone := 0, false
+	count := 0
+	hasClone := false
 	for _, service := range status.Services {
 		hasClone = hasClone || service.Kind == levels.ServiceResource && service.Target.Group == levels.Init.String()
 		if service.Kind == levels.ServiceUnit && strings.HasSuffix(service.Unit, ".service") {
@@ -115,7 +116,8 @@ func stoppedProblems(status *levels.Status) (list []levels.Problem) {
 	doubts := map[string]string{}
 	for _, service := range status.Services {
 		if service.Wanted && !service.Optional && service.State == levels.ServiceStopped {
-			units, doubts[service.Unit] = append(units, service.Unit), advice.DoubtIf(service.EndUnseen)
+			units = append(units, service.Unit)
+			doubts[service.Unit] = advice.DoubtIf(service.EndUnseen)
 		}
 	}
 	if len(units) > named {

@@ -27,7 +27,8 @@ func SplitOf(status *levels.Status) (split Split, exists bool) {
 		return Split{}, false
 	}
 	parts := lists.Map(status.Clusters, clusterText)
-	kept, moved := Leader(status.Clusters[0]), NodesToMerge(status.Clusters[1:])
+	kept := Leader(status.Clusters[0])
+	moved := NodesToMerge(status.Clusters[1:])
 	if !HasOtherKeys(status) {
 		split = Split{
 			Text:   fmt.Sprintf("the nodes form %d separate clusters: %s", len(parts), strings.Join(parts, "; ")),
@@ -35,7 +36,8 @@ func SplitOf(status *levels.Status) (split Split, exists bool) {
 			Node:   kept, Command: advice.Merge,
 		}
 		if status.Clusters[0].Master == "" {
-			split.Advice, split.Command = "the one to keep first needs a master; "+fmt.Sprintf(advice.AskThere, kept), advice.Status
+			split.Advice = "the one to keep first needs a master; " + fmt.Sprintf(advice.AskThere, kept)
+			split.Command = advice.Status
 		}
 
 		return split, true

@@ -13,7 +13,8 @@ const servicePort = "7946"
 
 // OpenPortAdvice says how to open the port of an address, such as "192.0.2.1:7946". where is a phrase such as "on n2".
 func OpenPortAdvice(where, address string) string {
-	port, rule := address[strings.LastIndex(address, ":")+1:], "--add-service=cssc"
+	port := address[strings.LastIndex(address, ":")+1:]
+	rule := "--add-service=cssc"
 	if port != servicePort {
 		rule = fmt.Sprintf("--add-port=%s/tcp --add-port=%[1]s/udp", port)
 	}

@@ -17,11 +17,15 @@ func OfAction(node levels.NodeID, action machine.Action) (entry levels.LogEntry,
 	entry = levels.LogEntry{Kind: levels.LogFailure, Node: node}
 	switch a := action.(type) {
 	case machine.ReportFailed:
-		entry.Unit, entry.Text = a.Participant.Name, fmt.Sprintf("%s has failed on %s: %s", a.Participant.Name, node, a.Participant.Reason)
+		entry.Unit = a.Participant.Name
+		entry.Text = fmt.Sprintf("%s has failed on %s: %s", a.Participant.Name, node, a.Participant.Reason)
 	case machine.ReportRestart:
-		entry.Kind, entry.Unit, entry.Text = levels.LogRecovery, a.Unit, fmt.Sprintf("%s restarts %s in place", node, a.Unit)
+		entry.Kind = levels.LogRecovery
+		entry.Unit = a.Unit
+		entry.Text = fmt.Sprintf("%s restarts %s in place", node, a.Unit)
 	case machine.ReportMissed:
-		entry.Kind, entry.Unit = levels.LogMissedCall, cmp.Or(a.Callback.Unit, a.Callback.Component)
+		entry.Kind = levels.LogMissedCall
+		entry.Unit = cmp.Or(a.Callback.Unit, a.Callback.Component)
 		entry.Text = diagnose.MissedText(node, a.Callback)
 	case machine.ReportSequenceFinished:
 		if a.Record.LostLease {
@@ -31,7 +35,8 @@ func OfAction(node levels.NodeID, action machine.Action) (entry levels.LogEntry,
 		entry = OfOperation(node, a.Operation, a.Operation.By)
 	case machine.ReportOperationFinished:
 		if a.Operation.Result != levels.ResultDone {
-			entry.Kind, entry.Text = levels.LogOperation, operationText(node, a.Operation)+" has failed: "+advice.Fact(a.Operation.Error)
+			entry.Kind = levels.LogOperation
+			entry.Text = operationText(node, a.Operation) + " has failed: " + advice.Fact(a.Operation.Error)
 		}
 	}
 

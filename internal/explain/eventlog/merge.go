@@ -28,7 +28,8 @@ func Merge(entries []levels.LogEntry) (merged []levels.LogEntry) {
 		seenBy := slices.Concat(merged[at].SeenBy, entry.SeenBy)
 		// A master knows best why it was elected, how long the gap was, and to whom it hands over.
 		if (isOfMastership(&entry) || entry.Kind == levels.LogOperation) && slices.Contains(entry.SeenBy, entry.Node) {
-			merged[at], seenBy = entry, slices.Concat(entry.SeenBy, merged[at].SeenBy)
+			seenBy = slices.Concat(entry.SeenBy, merged[at].SeenBy)
+			merged[at] = entry
 		}
 		merged[at].SeenBy = seenBy
 	}
@@ -64,7 +65,8 @@ func isSame(first, other *levels.LogEntry) bool {
 // MissingUntil finds the nodes whose own entries are lost: other nodes mention them before their log begins, or they have been removed.
 // It returns the time of the last such mention. merged is the result of Merge, and listed has the present nodes and witnesses.
 func MissingUntil(merged []levels.LogEntry, listed []levels.NodeID) map[levels.NodeID]time.Time {
-	begins, until := map[levels.NodeID]time.Time{}, map[levels.NodeID]time.Time{}
+	begins := map[levels.NodeID]time.Time{}
+	until := map[levels.NodeID]time.Time{}
 	for _, entry := range slices.Backward(merged) {
 		for _, node := range entry.SeenBy {
 			if entry.Generation == 0 { // a new node also records the configuration that was applied before its time

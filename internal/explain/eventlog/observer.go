@@ -77,14 +77,16 @@ func (o *Observer) Deadline() levels.Instant { return cmp.Or(o.noMasterAt, o.end
 
 // Step returns the entries for what has changed.
 func (o *Observer) Step(seen Observation) []levels.LogEntry {
-	status, isFirst := seen.Status, o.seen.Status == nil
+	status := seen.Status
+	isFirst := o.seen.Status == nil
 	if hasLeft := status.State.HasLeft(); hasLeft != o.hasLeft {
 		*o = Observer{seen: seen, hasLeft: hasLeft, changedAt: seen.Now} // what happens meanwhile is unknown
 		if !isFirst {
 			o.addPresence(status.Node, !hasLeft, true, seen.Now)
 		}
 	}
-	if o.seen = seen; !o.hasLeft {
+	o.seen = seen
+	if !o.hasLeft {
 		o.followNodes()
 		o.followChecks()
 		o.followProblems()
@@ -142,11 +144,14 @@ func (o *Observer) followNodes() {
 }
 
 func (o *Observer) addPresence(node levels.NodeID, isPresent, isPlanned bool, at levels.Instant) {
-	kind, text := levels.LogNodeLost, " is down or unreachable"
+	kind := levels.LogNodeLost
+	text := " is down or unreachable"
 	if isPresent {
-		kind, text = levels.LogNodeBack, " is back in the cluster"
+		kind = levels.LogNodeBack
+		text = " is back in the cluster"
 	} else if isPlanned {
-		kind, text = levels.LogNodeLeft, " has left the cluster"
+		kind = levels.LogNodeLeft
+		text = " has left the cluster"
 	}
 	o.add(levels.LogEntry{Time: o.calendar(at), Kind: kind, Node: node, Text: string(node) + text})
 }
@@ -161,10 +166,12 @@ func (o *Observer) followChecks() {
 			if o.failing == nil {
 				o.failing = map[string]bool{}
 			}
-			o.failing[check.Name], entry.Text = true, fmt.Sprintf("check %s fails on %s: %s", check.Name, status.Node, check.Output)
+			entry.Text = fmt.Sprintf("check %s fails on %s: %s", check.Name, status.Node, check.Output)
+			o.failing[check.Name] = true
 			o.add(entry)
 		case check.State == levels.CheckPassing && wasFailing:
-			entry.Kind, entry.Text = levels.LogRecovery, fmt.Sprintf("check %s passes again on %s", check.Name, status.Node)
+			entry.Kind = levels.LogRecovery
+			entry.Text = fmt.Sprintf("check %s passes again on %s", check.Name, status.Node)
 			o.add(entry)
 
 			fallthrough
@@ -176,7 +183,8 @@ func (o *Observer) followChecks() {
 
 // followProblems records the errors of this node for which there is no other entry, and its failed hooks and routes with their end.
 func (o *Observer) followProblems() {
-	status, before := o.seen.Status, o.problems
+	status := o.seen.Status
+	before := o.problems
 	o.problems = nil
 	for _, problem := range status.Diagnosis {
 		isCovered := slices.Contains([]levels.ProblemKind{
@@ -219,7 +227,9 @@ func (o *Observer) followEnd() {
 	status := o.seen.Status
 	isInDoubt := status.OutageCause.Kind == levels.OutageDoubt || status.MayBeServing() // that neither begins nor ends an outage
 	if o.isServing && (!status.IsServing() && !isInDoubt || !status.MasterReady || status.Term != o.servedTerm) {
-		o.isServing, o.downSince, o.wasCutOff = false, o.seen.Now, false
+		o.isServing = false
+		o.downSince = o.seen.Now
+		o.wasCutOff = false
 	}
 	isReplaced := o.seen.IsUnplanned && status.Term != o.servedTerm // the election can come before the master counts as lost
 	if isAlive, isKnown := o.alive[o.servedBy]; o.downSince != 0 && isKnown && (!isAlive || isReplaced) {
@@ -245,7 +255,8 @@ func (o *Observer) since() time.Time {
 func (o *Observer) followCause() {
 	status := o.seen.Status
 	if status.IsServing() && status.Term == o.term {
-		o.operation, o.faults = levels.OperationUnknown, ""
+		o.operation = levels.OperationUnknown
+		o.faults = ""
 	}
 	for i := range o.seen.Gossip {
 		if state := &o.seen.Gossip[i]; state.Node == o.master {
@@ -298,16 +309,22 @@ func (o *Observer) followMaster() {
 	case o.master == "", o.master == status.Master:
 		o.add(entry)
 	case o.seen.IsUnplanned, isKnown && !isAlive && !hasLeft(status, o.master):
-		entry.Lost, entry.Since, entry.Text = o.master, o.since(), entry.Text+", after the loss of "+string(o.master)+o.cause()
+		entry.Lost = o.master
+		entry.Since = o.since()
+		entry.Text = entry.Text + ", after the loss of " + string(o.master) + o.cause()
 		o.add(entry)
 	default:
 		entry.Text += ", after " + string(o.master) + o.cause()
 		o.add(entry)
 	}
 	if status.Term != o.term {
-		o.operation, o.faults = levels.OperationUnknown, ""
+		o.operation = levels.OperationUnknown
+		o.faults = ""
 	}
-	o.master, o.term, o.noMasterAt, o.lacksMaster = status.Master, status.Term, 0, false
+	o.master = status.Master
+	o.term = status.Term
+	o.noMasterAt = 0
+	o.lacksMaster = false
 }
 
 func hasLeft(status *levels.Status, id levels.NodeID) bool {
@@ -323,11 +340,14 @@ func (o *Observer) followNoMaster() {
 		return
 	}
 	entry := levels.LogEntry{Time: o.calendar(o.noMasterAt.Add(-noMasterDelay)), Kind: levels.LogNoMaster, Node: status.Node}
-	if entry.Text = string(status.Node) + " knows no master"; status.Why != "" {
+	entry.Text = string(status.Node) + " knows no master"
+	if status.Why != "" {
 		entry.Text += ": " + advice.Fact(status.Why)
 	}
 	o.add(entry)
-	o.noMasterAt, o.lacksMaster, o.wasCutOff = 0, true, true
+	o.noMasterAt = 0
+	o.lacksMaster = true
+	o.wasCutOff = true
 }
 
 // confirmEnd records the service of another master when it has lasted a lease: the first renewals of a restarted agent lack its outage.
@@ -337,7 +357,8 @@ func (o *Observer) confirmEnd() {
 		o.endAt = 0
 	case o.endAt != 0 && o.seen.Now >= o.endAt:
 		o.add(o.end)
-		o.endAt, o.awaitsEnd = 0, false
+		o.endAt = 0
+		o.awaitsEnd = false
 	}
 }
 
@@ -353,7 +374,8 @@ func (o *Observer) followService() {
 			newlyStopped = append(newlyStopped, service.Name)
 		}
 	}
-	if o.stopped = stopped; o.isServing || !status.IsServing() {
+	o.stopped = stopped
+	if o.isServing || !status.IsServing() {
 		return
 	}
 	entry := levels.LogEntry{Kind: levels.LogServing, Node: status.Master, Term: status.Term, Text: string(status.Master) + " serves"}
@@ -361,16 +383,22 @@ func (o *Observer) followService() {
 	if len(newlyStopped) > 0 { // the gap has not ended for these
 		entry.Text += ", except for what is stopped: " + strings.Join(newlyStopped, ", ")
 	} else if since := o.since(); isSelf && !since.IsZero() {
-		entry.Since, entry.Text = since, entry.Text+", after a gap of "+gapText(o.seen.Calendar.Sub(since))
+		entry.Since = since
+		entry.Text = entry.Text + ", after a gap of " + gapText(o.seen.Calendar.Sub(since))
 	}
 	if isSelf {
 		o.add(entry)
 		o.awaitsEnd = false
 	} else if o.servedBy == "" || o.awaitsEnd {
 		entry.Time = o.seen.Calendar
-		o.end, o.endAt, o.awaitsEnd = entry, o.seen.Now.Add(o.seen.Lease), true
+		o.end = entry
+		o.endAt = o.seen.Now.Add(o.seen.Lease)
+		o.awaitsEnd = true
 	}
-	o.isServing, o.downSince, o.servedBy, o.servedTerm = true, 0, status.Master, status.Term
+	o.isServing = true
+	o.downSince = 0
+	o.servedBy = status.Master
+	o.servedTerm = status.Term
 	o.stopped = append(stopped, newlyStopped...)
 }
 

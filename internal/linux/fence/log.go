@@ -45,7 +45,8 @@ func (l *Log) Recover(self levels.NodeID, isSameBoot bool) {
 		switch {
 		case attempt.Outcome != levels.FenceRunning:
 		case attempt.Action == levels.FenceActionTest && isOwnPower:
-			attempt.Outcome, attempt.Error = levels.FenceUnconfirmed, evidence
+			attempt.Outcome = levels.FenceUnconfirmed
+			attempt.Error = evidence
 		default:
 			attempt.Outcome = levels.FenceInterrupted
 		}
@@ -54,7 +55,9 @@ func (l *Log) Recover(self levels.NodeID, isSameBoot bool) {
 
 // Begin adds a running attempt, and returns the record for the caller to complete.
 func (l *Log) Begin(attempt levels.FenceAttempt) *levels.FenceAttempt {
-	attempt.ID, attempt.Outcome, attempt.Steps = 1, levels.FenceRunning, []levels.FenceStep{}
+	attempt.ID = 1
+	attempt.Outcome = levels.FenceRunning
+	attempt.Steps = []levels.FenceStep{}
 	if len(l.Attempts) > 0 {
 		attempt.ID = l.Attempts[len(l.Attempts)-1].ID + 1
 	}
@@ -77,7 +80,8 @@ func (l *Log) Newest(limit int) []levels.FenceAttempt {
 
 // SetLeftOff adds a node to LeftOff, or removes it.
 func (l *Log) SetLeftOff(node levels.NodeID, isLeftOff bool) {
-	if l.LeftOff = slices.DeleteFunc(l.LeftOff, func(n levels.NodeID) bool { return n == node }); isLeftOff {
+	l.LeftOff = slices.DeleteFunc(l.LeftOff, func(n levels.NodeID) bool { return n == node })
+	if isLeftOff {
 		l.LeftOff = append(l.LeftOff, node)
 	}
 }

@@ -42,9 +42,11 @@ func Restorable(methods []Method, steps []levels.FenceStep) (restorable []Method
 	for _, method := range methods {
 		method.Devices = slices.DeleteFunc(slices.Clone(method.Devices), func(device config.Fence) bool {
 			at := slices.IndexFunc(steps, func(step levels.FenceStep) bool { return step.Device == device.Name() && step.Agent == device.Agent })
-			isHardware, hasStopped := isAmong(device.Agent, hardwareAgents), at >= 0 && steps[at].Effect == levels.FenceSwitchedOff
+			isHardware := isAmong(device.Agent, hardwareAgents)
+			hasStopped := at >= 0 && steps[at].Effect == levels.FenceSwitchedOff
 			isSafe := hasStopped || isHardware && !maySleep
-			isStarted, isLeftOff = isStarted || hasStopped && !isHardware, isLeftOff || at >= 0 && !isSafe
+			isStarted = isStarted || hasStopped && !isHardware
+			isLeftOff = isLeftOff || at >= 0 && !isSafe
 
 			return !isSafe
 		})

@@ -59,13 +59,16 @@ func Run(ctx context.Context, request Request, log io.Writer) Result {
 	defer cancel()
 	agent := describeForRun(ctx, device)
 	options := agent.options(device, secrets)
-	action, success, wasOn := string(request.Action), levels.FenceOn, false
+	action := string(request.Action)
+	success := levels.FenceOn
+	wasOn := false
 	if request.Action == levels.FenceActionStatus {
 		if err := agent.checkTime(options, device.Timeout); err != nil { // the status itself would succeed
 			return Failure(err)
 		}
 		if !agent.hasAction("status") && agent.hasAction("monitor") {
-			action, success = "monitor", levels.FenceReachable
+			action = "monitor"
+			success = levels.FenceReachable
 		}
 	}
 	if request.Action == levels.FenceActionOff && !agent.isStandard() && (agent.hasAction("status") || len(agent.Actions) == 0) {
@@ -132,8 +135,12 @@ func execute(ctx context.Context, agent, action string, options map[string]strin
 func runProgram(ctx context.Context, stdin, path string, args ...string) (exit, error) {
 	var stdout, stderr boundedOutput
 	cmd := exec.CommandContext(ctx, path, args...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.Dir = strings.NewReader(stdin), &stdout, &stderr, "/"
-	cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, outputDelay
+	cmd.Stdin = strings.NewReader(stdin)
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
+	cmd.Dir = "/"
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.WaitDelay = outputDelay
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	err := cmd.Run()
 	ended := exit{status: cmd.ProcessState.ExitCode(), stdout: stdout.lines(), stderr: stderr.lines()}

@@ -44,7 +44,8 @@ func Verify(ctx context.Context, c config.Config, isNode bool) (problems, warnin
 			v.checkOptions(agent.metadata, secrets, isComplete)
 			v.checkEffect(agent.metadata, secrets)
 		}
-		problems, warnings = append(problems, v.problems...), append(warnings, v.warnings...)
+		problems = append(problems, v.problems...)
+		warnings = append(warnings, v.warnings...)
 	}
 
 	return problems, warnings
@@ -151,7 +152,8 @@ func (v *verifier) checkOption(agent metadata, name, value string) {
 
 // checkEffect reports what could confirm a power-off while the node runs, or keep a power-off from being confirmed.
 func (v *verifier) checkEffect(agent metadata, secrets map[string]string) {
-	name, options := v.device.Agent, agent.options(v.device, secrets)
+	name := v.device.Agent
+	options := agent.options(v.device, secrets)
 	switch instead := insteadOfPowerOff(name); {
 	case instead != "":
 		v.warn("%s %s, so a fenced node could still serve; %s", name, instead, useOtherAgent)

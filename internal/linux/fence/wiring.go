@@ -29,7 +29,8 @@ func (e *MiswiredError) Error() string { return e.Evidence }
 // any failure it switches on what is [Restorable]. survived is called when the power-off is over and has evidently not hit the caller.
 func (d Driver) Test(ctx context.Context, method Method, bystanders []levels.NodeID, survived func()) error {
 	node := method.node()
-	others, boot := d.boots(ctx, bystanders), d.Boot(ctx, node)
+	others := d.boots(ctx, bystanders)
+	boot := d.Boot(ctx, node)
 	if boot == "" {
 		return fmt.Errorf("%s does not answer, so nothing was switched", node)
 	}

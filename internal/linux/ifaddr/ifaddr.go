@@ -64,7 +64,8 @@ func Parse(data []byte) Entry {
 	var ip netip.Addr
 	isLeased := false
 	for rest := data[syscall.SizeofIfAddrmsg:]; len(rest) >= syscall.SizeofRtAttr; {
-		length, kind := max(int(binary.NativeEndian.Uint16(rest)), syscall.SizeofRtAttr), binary.NativeEndian.Uint16(rest[2:])
+		length := max(int(binary.NativeEndian.Uint16(rest)), syscall.SizeofRtAttr)
+		kind := binary.NativeEndian.Uint16(rest[2:])
 		switch value := rest[syscall.SizeofRtAttr:length]; {
 		case kind == syscall.IFA_LOCAL, kind == syscall.IFA_ADDRESS && !ip.IsValid():
 			ip, _ = netip.AddrFromSlice(value)

@@ -139,7 +139,10 @@ type list struct {
 	addresses  []config.Address
 }
 
-func (l *list) begin(key, entry string) { l.key, l.entry = key, entry }
+func (l *list) begin(key, entry string) {
+	l.key = key
+	l.entry = entry
+}
 
 func (l *list) addName(name Name) {
 	if name.Text != "" {

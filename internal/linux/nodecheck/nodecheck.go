@@ -104,7 +104,8 @@ func checkResources(ctx context.Context, c *config.Config) error {
 		defer cancel()
 	}
 	fenceProblems, fenceWarnings := fence.Verify(ctx, *c, true)
-	problems, c.Warnings = append(problems, fenceProblems...), slices.Concat(c.Warnings, warnings, fenceWarnings)
+	problems = append(problems, fenceProblems...)
+	c.Warnings = slices.Concat(c.Warnings, warnings, fenceWarnings)
 	if len(problems) > 0 {
 		return &config.InvalidError{Problems: problems}
 	}

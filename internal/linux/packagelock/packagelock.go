@@ -43,7 +43,9 @@ func Activity(root string, units ...Unit) levels.PackageActivity {
 	}
 	exists := func(name string) bool { return unix.Access(filepath.Join(root, name), unix.F_OK) == nil }
 	rpmLocks := []string{"var/lib/rpm/.rpm.lock", "usr/lib/sysimage/rpm/.rpm.lock"}
-	hasDatabase, hasFrontend, hasRPM := isHeld(dpkgDir+"lock"), isHeld(dpkgDir+"lock-frontend"), slices.ContainsFunc(rpmLocks, isHeld)
+	hasDatabase := isHeld(dpkgDir + "lock")
+	hasFrontend := isHeld(dpkgDir + "lock-frontend")
+	hasRPM := slices.ContainsFunc(rpmLocks, isHeld)
 	owners := readOwners(root, units)
 	isReplaced := func(u Unit) bool { return u.isReplaced(root) }
 	switch {
@@ -69,7 +71,8 @@ func readOwners(root string, units []Unit) (found owners) {
 	}
 	var unitFiles, programs []string
 	for _, u := range units {
-		unitFiles, programs = append(unitFiles, u.file()), append(programs, u.programs(root)...)
+		unitFiles = append(unitFiles, u.file())
+		programs = append(programs, u.programs(root)...)
 	}
 	files := os.DirFS(root)
 	arguments := reconfigured(files)
@@ -78,7 +81,8 @@ func readOwners(root string, units []Unit) (found owners) {
 		if isUnfinished, isNamed := p.isUnfinished(), p.isAmong(arguments); isUnfinished || isNamed {
 			list, _ := fs.ReadFile(files, dpkgDir+"info/"+name+".list") // a new package has none yet
 			if p.owns(string(list), unitFiles, programs) {
-				found.isUnfinished, found.isReconfigured = found.isUnfinished || isUnfinished, found.isReconfigured || isNamed
+				found.isUnfinished = found.isUnfinished || isUnfinished
+				found.isReconfigured = found.isReconfigured || isNamed
 			}
 		}
 	}

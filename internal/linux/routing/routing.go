@@ -44,7 +44,8 @@ func ParseRoute(text string) (r Route, err error) {
 		p.words = slices.Insert(p.words, at, "to")
 	}
 	if i := slices.Index(p.words, "onlink"); i >= 0 {
-		r.IsOnLink, p.words = true, slices.Delete(p.words, i, i+1)
+		r.IsOnLink = true
+		p.words = slices.Delete(p.words, i, i+1)
 	}
 	hasTarget := slices.Contains(p.words, "to")
 	err = p.options(map[string]option{
@@ -77,7 +78,8 @@ func ParseRule(text string) (r Rule, err error) {
 		"from": p.prefix(&r.From), "to": p.prefix(&r.To), "iif": name(&r.Input), "oif": name(&r.Output), "table": name(&r.Table),
 		"priority": number(&r.Priority), "fwmark": mark(&r.Mark, &r.Mask),
 	}, map[string]string{"dev": "iif", "lookup": "table", "pref": "priority", "preference": "priority", "order": "priority"})
-	if r.IsIPv6 = p.isIPv6; err == nil && r.Table == "" {
+	r.IsIPv6 = p.isIPv6
+	if err == nil && r.Table == "" {
 		err = errors.New(`it names no table; want a rule like "from 192.0.2.100 table 100"`)
 	}
 
@@ -95,7 +97,8 @@ type parser struct {
 func newParser(text string) *parser {
 	p := &parser{words: strings.Fields(text)}
 	family := p.keyword("inet", "inet6")
-	p.isIPv4, p.isIPv6 = family == "inet", family == "inet6"
+	p.isIPv4 = family == "inet"
+	p.isIPv6 = family == "inet6"
 
 	return p
 }
@@ -103,7 +106,8 @@ func newParser(text string) *parser {
 // keyword consumes the next word if it is one of these.
 func (p *parser) keyword(among ...string) (word string) {
 	if len(p.words) > 0 && slices.Contains(among, p.words[0]) {
-		word, p.words = p.words[0], p.words[1:]
+		word = p.words[0]
+		p.words = p.words[1:]
 	}
 
 	return word
@@ -144,7 +148,9 @@ func (p *parser) address(into *netip.Addr) option {
 		if err != nil || ip.Zone() != "" || ip.Is4In6() {
 			return errors.New("want an IP address")
 		}
-		*into, p.isIPv4, p.isIPv6 = ip, p.isIPv4 || ip.Is4(), p.isIPv6 || ip.Is6()
+		*into = ip
+		p.isIPv4 = p.isIPv4 || ip.Is4()
+		p.isIPv6 = p.isIPv6 || ip.Is6()
 
 		return nil
 	}
@@ -159,10 +165,12 @@ func (p *parser) prefix(into *netip.Prefix) option {
 		var ip netip.Addr
 		host, _, hasLength := strings.Cut(value, "/")
 		err := p.address(&ip)(host)
-		if *into = netip.PrefixFrom(ip, ip.BitLen()); err == nil && hasLength {
+		*into = netip.PrefixFrom(ip, ip.BitLen())
+		if err == nil && hasLength {
 			*into, err = netip.ParsePrefix(value)
 		}
-		if *into = into.Masked(); err != nil {
+		*into = into.Masked()
+		if err != nil {
 			return errors.New("want a network like 198.51.100.0/24, an address, or default")
 		}
 
@@ -174,7 +182,8 @@ var namePattern = regexp.MustCompile(`^[\w.:@-]{1,64}$`)
 
 func name(into *string) option {
 	return func(value string) error {
-		if *into = value; !namePattern.MatchString(value) {
+		*into = value
+		if !namePattern.MatchString(value) {
 			return errors.New("want a name of letters, digits and .:@-_")
 		}
 
@@ -184,7 +193,8 @@ func name(into *string) option {
 
 func scope(into *string) option {
 	return func(value string) error {
-		if *into = value; !slices.Contains([]string{"global", "link", "host"}, value) {
+		*into = value
+		if !slices.Contains([]string{"global", "link", "host"}, value) {
 			return errors.New("want global, link or host")
 		}
 
@@ -195,7 +205,8 @@ func scope(into *string) option {
 func number(into *uint32) option {
 	return func(value string) error {
 		parsed, err := strconv.ParseUint(value, 0, 32)
-		if *into = uint32(parsed); err != nil {
+		*into = uint32(parsed)
+		if err != nil {
 			return errors.New("want a number from 0 to 4294967295")
 		}
 

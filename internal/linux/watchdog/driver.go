@@ -58,7 +58,8 @@ func (d Driver) SetTimeout(timeout time.Duration) (time.Duration, error) {
 	if err != nil && !errors.Is(err, unix.EOPNOTSUPP) {
 		return 0, fmt.Errorf("the driver refuses a timeout of %v%s: %w; change watchdog_timeout", timeout, d.limits(), err)
 	}
-	timeout, pretimeout := d.seconds(unix.WDIOC_GETTIMEOUT), d.seconds(unix.WDIOC_GETPRETIMEOUT)
+	timeout = d.seconds(unix.WDIOC_GETTIMEOUT)
+	pretimeout := d.seconds(unix.WDIOC_GETPRETIMEOUT)
 	switch {
 	case timeout == 0:
 		return 0, errors.New("the driver does not report its timeout; name another device")
@@ -82,7 +83,8 @@ func (d Driver) seconds(request uint) time.Duration {
 
 // limits describes the timeouts that the driver accepts, if sysfs has them.
 func (d Driver) limits() string {
-	least, most := d.file.attribute("min_timeout"), d.file.attribute("max_timeout")
+	least := d.file.attribute("min_timeout")
+	most := d.file.attribute("max_timeout")
 	if least == "" || most == "" || most == "0" {
 		return ""
 	}

@@ -72,7 +72,8 @@ func (n Node) armedIn() string {
 
 // CountBoot counts this boot once, and returns the budget even if it cannot be saved. isNew reports that this call has changed it.
 func (n Node) CountBoot(now levels.Instant) (budget Budget, isNew bool, err error) {
-	path, armedIn := filepath.Join(n.StateDir, budgetFile), n.armedIn()
+	path := filepath.Join(n.StateDir, budgetFile)
+	armedIn := n.armedIn()
 	before := load[Budget](path)
 	budget = before.Count(n.Boot, armedIn, now)
 	if isNew = budget != before; isNew {

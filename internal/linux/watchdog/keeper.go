@@ -128,7 +128,8 @@ func (k *Keeper) Leave(isFinal bool) {
 	if k.device == nil || k.state.Term != 0 && !isFinal {
 		return
 	}
-	if _ = k.disarm(); !k.state.IsRunning {
+	_ = k.disarm()
+	if !k.state.IsRunning {
 		return
 	}
 	next := k.state
@@ -158,7 +159,8 @@ func (k *Keeper) setUp(r Request) (err error) {
 	if next.Timeout, err = k.device.SetTimeout(r.Timeout); err != nil {
 		return fmt.Errorf("%s: %w", r.Device, err)
 	}
-	if next.Requested = r.Timeout; r.Term == 0 {
+	next.Requested = r.Timeout
+	if r.Term == 0 {
 		k.state = next
 
 		return k.disarm()
@@ -202,7 +204,8 @@ func (k *Keeper) disarm() error {
 
 func (k *Keeper) close() error {
 	if k.device != nil {
-		if _ = k.disarm(); k.state.CannotStop {
+		_ = k.disarm()
+		if k.state.CannotStop {
 			return fmt.Errorf("%s cannot be stopped (nowayout), so the guard keeps feeding it; reboot this node to release it", k.state.Device)
 		}
 		k.device.Close()

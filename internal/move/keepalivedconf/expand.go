@@ -59,12 +59,14 @@ func (e *expander) file(path string) error {
 	if err != nil {
 		return err
 	}
-	if e.including = append(e.including, path); e.isMarked[path] {
+	e.including = append(e.including, path)
+	if e.isMarked[path] {
 		e.note(ByteOrderMark, Place{File: path, Line: 1}, "")
 	}
 	at := Place{File: path}
 	for raw := range strings.Lines(text) {
-		if at.Line++; len(raw) >= maxLine && !strings.ContainsAny(raw[:maxLine], "#!") {
+		at.Line++
+		if len(raw) >= maxLine && !strings.ContainsAny(raw[:maxLine], "#!") {
 			return at.errorf("the line has more than the %d bytes that keepalived reads", maxLine-1)
 		}
 		if err := e.line(at, withoutComment(strings.TrimRight(raw, "\r\n")), 0); err != nil {
@@ -94,7 +96,8 @@ func withoutComment(text string) string {
 }
 
 func (e *expander) line(at Place, text string, depth int) error {
-	switch e.count++; {
+	e.count++
+	switch {
 	case e.count > maxLines:
 		return at.errorf("the configuration exceeds %d lines here; check the file, its loops and its includes", maxLines)
 	case depth > MaxDepth || len(text) >= maxLine:
@@ -143,7 +146,8 @@ func (e *expander) emit(at Place, text string) error {
 
 func (e *expander) define(name, before, text string) {
 	text, goesOn := strings.CutSuffix(text, `\`)
-	if e.continued = ""; goesOn && len(before) < 64*maxLine {
+	e.continued = ""
+	if goesOn && len(before) < 64*maxLine {
 		e.continued = name
 	}
 	e.variables[name] = before + strings.TrimRight(text, " \t")
@@ -209,7 +213,8 @@ func (e *expander) loop(at Place, text string, depth int) error {
 	}
 	for _, row := range rows[1:] {
 		for i, name := range rows[0] {
-			if e.variables[name] = ""; i < len(row) {
+			e.variables[name] = ""
+			if i < len(row) {
 				e.variables[name] = row[i]
 			}
 		}
@@ -248,7 +253,9 @@ func sequenceRows(arguments []string, isHex bool) ([][]string, error) {
 	if len(numbers) == 0 || len(numbers) > 3 {
 		return nil, errors.New("want one to three numbers after the name")
 	}
-	first, last, base := numbers[0], numbers[len(numbers)-1], 10
+	first := numbers[0]
+	last := numbers[len(numbers)-1]
+	base := 10
 	if len(numbers) == 1 {
 		first = int64(cmp.Compare(last, 0))
 	}
@@ -273,7 +280,8 @@ func sequenceRows(arguments []string, isHex bool) ([][]string, error) {
 func (e *expander) include(at Place, pattern string) error {
 	const cost = 100 // in lines
 	isWildcard := strings.ContainsAny(pattern, "*?[{")
-	if e.count += cost; !filepath.IsAbs(pattern) {
+	e.count += cost
+	if !filepath.IsAbs(pattern) {
 		pattern = filepath.Join(strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(filepath.Dir(at.File)), pattern)
 	}
 	paths, err := e.matches(filepath.Clean(pattern))

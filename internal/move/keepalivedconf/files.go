@@ -77,7 +77,8 @@ func (f *Files) text(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if f.size += len(data); f.size > maxBytes {
+	f.size += len(data)
+	if f.size > maxBytes {
 		return "", Place{File: path, Line: 1 + bytes.Count(data, []byte("\n"))}.
 			errorf("the configuration exceeds %d MiB here; check that this is the right file", maxBytes>>20)
 	}

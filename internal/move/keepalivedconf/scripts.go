@@ -32,7 +32,8 @@ type Script struct {
 
 // scripts leaves out an argument that is no script, such as the key file of a check.
 func (f *Files) scripts(lines []Line) map[string]Script {
-	found, seen := map[string]Script{}, map[string]bool{}
+	found := map[string]Script{}
+	seen := map[string]bool{}
 	for _, line := range lines {
 		match := commandPattern.FindSubmatch(line.Text)
 		if match == nil {

@@ -149,15 +149,19 @@ func (d dice) insertEpisode(h History, e episode) History {
 	for text := range strings.SplitSeq(strings.TrimSuffix(e.steps, ";"), ";") {
 		words := strings.Fields(text)
 		step := d.step(kind{name: d.pick(words[1]), pattern: strings.Join(words[2:], " ")}, h.Settings)
-		if step.After, _ = time.ParseDuration(d.pick(words[0])); step.Kind != "-" {
+		step.After, _ = time.ParseDuration(d.pick(words[0]))
+		if step.Kind != "-" {
 			steps = append(steps, withoutForeignWords(step))
 		}
 	}
 	at := 0
 	if d.chance(25) {
 		at = d.IntN(len(h.Steps) + 1)
-	} else if h.Steps = h.Steps[:len(h.Steps)/2]; d.chance(50) {
-		steps = append(steps, Step{Kind: "heal"})
+	} else {
+		h.Steps = h.Steps[:len(h.Steps)/2]
+		if d.chance(50) {
+			steps = append(steps, Step{Kind: "heal"})
+		}
 	}
 	h.Steps = slices.Insert(h.Steps, at, steps...)
 

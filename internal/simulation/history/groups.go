@@ -71,7 +71,8 @@ func (d *document) addEntries(group string) {
 		own.addSet("dns_address", "[[address]]\nip = \""+DNSAddress+"/24\"\ninterface = \"eth0\"")
 	}
 	for line := range strings.Lines(own.String()) {
-		if d.add("%s", strings.TrimSpace(line)); group != "" && strings.HasPrefix(line, "[") {
+		d.add("%s", strings.TrimSpace(line))
+		if group != "" && strings.HasPrefix(line, "[") {
 			d.add("group = %q", group)
 		}
 	}
@@ -81,7 +82,8 @@ func (d *document) addGroup() {
 	if !d.settings.Has("group") {
 		return
 	}
-	if d.add("[[group]]\nname = %q", Group); d.settings.IsEligible(d.settings["prefer"]) {
+	d.add("[[group]]\nname = %q", Group)
+	if d.settings.IsEligible(d.settings["prefer"]) {
 		d.addSet("prefer", `prefer = "$"`)
 	}
 	d.addEntries(Group)
@@ -144,7 +146,8 @@ func (d dice) mix(steps []Step, more ...Step) []Step {
 	at := 0
 	for i, step := range more {
 		at += d.IntN((len(steps)-at)/(len(more)-i) + 1)
-		steps, at = slices.Insert(steps, at, step), at+1
+		steps = slices.Insert(steps, at, step)
+		at = at + 1
 	}
 
 	return steps

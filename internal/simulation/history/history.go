@@ -97,7 +97,8 @@ func parseStep(words []string) (Step, error) {
 	}
 	step := Step{After: after, Kind: words[1]}
 	if len(words) > 2 {
-		step.Node, step.Words = words[2], words[3:]
+		step.Node = words[2]
+		step.Words = words[3:]
 	}
 
 	return step, nil

@@ -32,11 +32,14 @@ func withOldTool(h History, seed uint64) History {
 	h.Settings = h.Settings.With("old_tool=yes")
 	h.Steps = slices.DeleteFunc(h.Steps, func(step Step) bool { return strings.Contains(step.String(), "address=") })
 	const killed = " -|-|-|drill|killed=20ms|killed=100ms|killed=300ms|killed=1s|killed=3s"
-	at, way := 0, ""
+	at := 0
+	way := ""
 	for range 1 + d.IntN(3) {
 		at += d.IntN((len(h.Steps)-at)/2 + 1)
 		h.Steps = slices.Insert(h.Steps, at, d.step(kind{name: "migrate", pattern: anyNode + killed + way}, h.Settings))
-		if at, way = at+1, " -|back|back"; at < len(h.Steps) && d.chance(50) { // a move takes only a moment
+		at = at + 1
+		way = " -|back|back"
+		if at < len(h.Steps) && d.chance(50) { // a move takes only a moment
 			h.Steps[at].After /= 20
 		}
 	}

@@ -72,7 +72,8 @@ func programEpisodes(one, other string) []string {
 		interrupt = " crash|crash|service-restart|restart-bus|restart-bus|kill-agent|restart-agent "
 		loseLease = " isolate|isolate|stop-agent|hang-agent|freeze master for=8s|for=25s;"
 	)
-	one, other = " unit="+one, " unit="+other
+	one = " unit=" + one
+	other = " unit=" + other
 	slow := "0s slow-promote|slow-demote|- all" + one + " takes=1s|takes=3s|takes=10s; 0s settle;"
 
 	return []string{

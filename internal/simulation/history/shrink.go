@@ -14,7 +14,8 @@ func Shrink(h History, fails func(History) bool) History {
 		for _, simplify := range []func(History) []History{withoutSteps, withoutSettings, withSimplerSteps} {
 			for i, list := 0, simplify(h); i < len(list); i++ {
 				if fails(list[i]) {
-					h, isSmaller = list[i], true
+					h = list[i]
+					isSmaller = true
 					list = simplify(h)
 					i--
 				}
@@ -59,7 +60,8 @@ func withSimplerSteps(h History) []History {
 	for i, step := range h.Steps {
 		add := func(after time.Duration, words []string) {
 			steps := slices.Clone(h.Steps)
-			steps[i].After, steps[i].Words = after, words
+			steps[i].After = after
+			steps[i].Words = words
 			list = append(list, History{h.Settings, steps})
 		}
 		for _, after := range []time.Duration{0, time.Second, 5 * time.Second, step.After.Truncate(time.Second)} {

@@ -55,7 +55,8 @@ func withWitness(h History, seed uint64) History {
 		return h
 	}
 	const add = "cssc_witness=1 two_node= available="
-	if h.Settings = h.Settings.With("keyring=yes"); d.chance(60) {
+	h.Settings = h.Settings.With("keyring=yes")
+	if d.chance(60) {
 		h.Settings = h.Settings.With("nodes=n1,n2", "witness=", "no_vote=")
 	}
 	if d.chance(80) && !h.Settings.Has("available") {

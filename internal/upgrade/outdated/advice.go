@@ -22,7 +22,8 @@ func Problems(services []Service, isMaster bool, groups ...*levels.Status) (prob
 		}
 		reword := func(text string) string { return advice.InGroup(status.Group, text) }
 		for _, problem := range problemsInRole(lists.Filter(services, isMember), status.Role == levels.RoleMaster) {
-			problem.Text, problem.Commands = reword(problem.Text), lists.Map(problem.Commands, reword)
+			problem.Text = reword(problem.Text)
+			problem.Commands = lists.Map(problem.Commands, reword)
 			problems = append(problems, problem)
 		}
 		services = slices.DeleteFunc(slices.Clone(services), isMember)
@@ -62,7 +63,8 @@ func problemsInRole(services []Service, isMaster bool) (problems []levels.Proble
 }
 
 func describe(units []string) (text, restart string) {
-	units, restart = slices.Compact(units), "systemctl restart"
+	units = slices.Compact(units)
+	restart = "systemctl restart"
 	for _, unit := range units {
 		restart += " " + shell.Quote(unit)
 	}

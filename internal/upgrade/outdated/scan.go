@@ -54,7 +54,8 @@ func (s Scanner) Scan() ([]Service, error) {
 		return nil, err
 	}
 	slices.SortFunc(processes, func(a, b procfs.Proc) int { return a.PID - b.PID }) // a server comes before its short-lived children
-	found, isSeen := []Service{}, map[[2]string]bool{}
+	found := []Service{}
+	isSeen := map[[2]string]bool{}
 	for _, process := range processes {
 		service, isReplaced, err := s.read(process)
 		if key := [2]string{service.Unit, service.Program}; err == nil && service.Unit != "" && !isSeen[key] {

@@ -43,7 +43,8 @@ func (w *Watch) Outdated(ctx context.Context) ([]Service, error) {
 		if err != nil {
 			return nil, err
 		}
-		w.files, w.found = files, found
+		w.files = files
+		w.found = found
 	}
 
 	return w.found, nil

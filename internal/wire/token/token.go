@@ -121,7 +121,8 @@ func decode(body string) (Token, error) {
 		if end > len(rest) {
 			return Token{}, ErrMistyped
 		}
-		t.Keys, rest = append(t.Keys, rest[1:end]), rest[end:]
+		t.Keys = append(t.Keys, rest[1:end])
+		rest = rest[end:]
 	}
 	if _, err := keyring.Parse(t.Keys.Text()); err != nil || t.Text() != prefix+body {
 		return Token{}, ErrMistyped

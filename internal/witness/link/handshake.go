@@ -110,7 +110,8 @@ func dialEvery(ctx context.Context, interval time.Duration, dial func(context.Co
 		go func() {
 			conn, failure := dial(ctx)
 			if isDecided.CompareAndSwap(false, true) {
-				raw, err = conn, failure
+				raw = conn
+				err = failure
 				close(decided)
 			} else if failure == nil {
 				_ = conn.Close()

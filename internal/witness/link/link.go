@@ -83,7 +83,8 @@ func (l *Link) Configure(target witness.Target) {
 }
 
 func (l *Link) deriveKeys() {
-	if l.keys = nil; l.target.ID != "" && len(l.ring) > 0 {
+	l.keys = nil
+	if l.target.ID != "" && len(l.ring) > 0 {
 		if l.keys = witness.DeriveKeys(l.ring, l.target.Hello.Witness, l.target.ID); l.memory.Follow(l.target.ID, l.keys) {
 			async.Wake(l.unsaved)
 		}
@@ -118,7 +119,8 @@ func (l *Link) Run(ctx context.Context) error {
 		if l.Keys() != nil {
 			retry = time.After(delay) // an attempt that has timed out has waited already
 			if l.connect(ctx) {
-				delay, retry = minRedialDelay, time.After(minRedialDelay)
+				delay = minRedialDelay
+				retry = time.After(minRedialDelay)
 			}
 		}
 		select {

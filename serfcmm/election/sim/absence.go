@@ -32,7 +32,8 @@ func recordOf(s *election.State) absence.Record {
 
 // beginInquiry follows the start of an agent. In half of the plans no question gets through, as with a closed TCP port.
 func (w *simulation) beginInquiry(n *node) {
-	if n.isHeld = false; w.plan.Seed%2 == 0 || n.isRelease2 || w.healed ||
+	n.isHeld = false
+	if w.plan.Seed%2 == 0 || n.isRelease2 || w.healed ||
 		!slices.ContainsFunc(w.plan.Faults, func(f Fault) bool { return f.Kind == KindTable }) {
 		return
 	}
@@ -82,16 +83,20 @@ func (w *simulation) reject(n, by *node) {
 	}
 	term := n.machine.Lease().Term
 	isDeposed := term != 0 && record.Term > term && by.mem.Cluster == n.mem.Cluster
-	n.toldBy, n.wasRejected = by, true
+	n.toldBy = by
+	n.wasRejected = true
 	w.rare.met(rareRejected)
-	if w.applyEvents(n, event); isDeposed && n.machine != nil && n.machine.Lease().Term == term {
+	w.applyEvents(n, event)
+	if isDeposed && n.machine != nil && n.machine.Lease().Term == term {
 		w.fail("A1", "%s stays master of term %d although %s rejects it with the record %v", n.id, term, by.id, record.RecordNumber)
 	}
 }
 
 func (w *simulation) askRemoved(n, other *node) {
-	m, told := n.machine.Absence(), recordOf(other.mem)
-	isVoter, hadHeir := other.mayVote(&other.mem.Record), m.Marks().TakenOverBy != ""
+	m := n.machine.Absence()
+	told := recordOf(other.mem)
+	isVoter := other.mayVote(&other.mem.Record)
+	hadHeir := m.Marks().TakenOverBy != ""
 	m.HearRemoved(time.Duration(n.clock.read(w.t)), absence.Answer{By: string(other.id), Record: told, IsVoter: isVoter})
 	isHeir := isVoter && told.Cluster == n.askedSince.Cluster && told.Term > n.askedSince.Term
 	if !hadHeir && isHeir != m.Verdict(true, false).IsCertain {
@@ -110,7 +115,8 @@ func (w *simulation) holdForRemoved(n *node, now time.Duration) {
 		Term: uint64(n.mem.Record.Term), KnowsMaster: n.master != "", HasOtherMaster: n.master != "" && n.master != n.id,
 		ListsHeir: heir >= 0 && n.listed>>heir&1 == 1,
 	})
-	if n.marks = m.Marks(); n.isHeld != m.AwaitsRemoved() && !n.leaving {
+	n.marks = m.Marks()
+	if n.isHeld != m.AwaitsRemoved() && !n.leaving {
 		n.isHeld = !n.isHeld
 		w.applyEvents(n, n.readiness())
 	}
@@ -118,7 +124,8 @@ func (w *simulation) holdForRemoved(n *node, now time.Duration) {
 
 // endInquiry is the operator's statement at the end of the faults, when each removed node is off or listed again.
 func (w *simulation) endInquiry(n *node) {
-	if n.isHeld = false; n.machine != nil {
+	n.isHeld = false
+	if n.machine != nil {
 		n.machine.Absence().DeclareHeirOff(time.Duration(n.clock.read(w.t)) + absence.ContactTimeout)
 	}
 }

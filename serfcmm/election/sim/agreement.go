@@ -30,7 +30,8 @@ func (w *simulation) checkAgreement() {
 	case w.agreed == 0 && why == "" && w.beginFinale():
 		return
 	case w.agreed == 0 && why == "":
-		w.agreed, w.agreedOn = w.t, w.truth.masterships
+		w.agreed = w.t
+		w.agreedOn = w.truth.masterships
 		w.end = min(w.end, w.t+int64(w.plan.Settle)+1)
 		w.printf("all nodes agree")
 	case w.agreed == 0 && w.t > w.due && w.truth.acting < 0:
@@ -107,7 +108,8 @@ func (w *simulation) helpCluster() {
 // beginAnew simulates an operator who confirms that no other node is master.
 func (w *simulation) beginAnew(n *node) bool {
 	before := len(w.truth.foundings)
-	w.lastWord, w.careful = w.t, true
+	w.lastWord = w.t
+	w.careful = true
 	w.truth.words++
 	var off []election.NodeID
 	for i := range w.nodes {
@@ -349,7 +351,8 @@ func (w *simulation) inquiryWait() (wait time.Duration) {
 	for i := range w.nodes {
 		for j := range w.nodes {
 			if n := &w.nodes[i]; w.isPresent(n) && n.knows(int8(j)) && !w.isPresent(&w.nodes[j]) {
-				if wait = max(wait, w.rejectionWait(n, &w.nodes[j])); !n.isInformed {
+				wait = max(wait, w.rejectionWait(n, &w.nodes[j]))
+				if !n.isInformed {
 					wait = max(wait, max(2*time.Second, w.longestLease)*10/9)
 				}
 			}

@@ -28,7 +28,8 @@ func (w *simulation) isPresent(n *node) bool {
 
 // chooseAbsent begins the calm time and returns the nodes that stay absent. A majority of the listed voters must remain.
 func (w *simulation) chooseAbsent() uint8 {
-	absent, draw := w.keptOff(), newRand(w.plan.Seed, 3000)
+	absent := w.keptOff()
+	draw := newRand(w.plan.Seed, 3000)
 	if w.plan.Calm == CalmNone || !w.leavesMajority(absent) {
 		return 0
 	}
@@ -179,7 +180,8 @@ func (w *simulation) isExcepted(record *election.Record) bool {
 // exception returns why the present nodes cannot elect a master by their newest record, although they are a majority of the listed
 // voters. Every reason that it accepts is in cssc-safety(7).
 func (w *simulation) exception(record *election.Record) (RareState, bool) {
-	hasCandidate, isComplete := false, true
+	hasCandidate := false
+	isComplete := true
 	for i := range w.nodes {
 		n := &w.nodes[i]
 		hasCandidate = hasCandidate || w.isPresent(n) && n.table.Eligible
@@ -225,7 +227,8 @@ func (w *simulation) whyNoVote(n *node, record *election.Record) (RareState, boo
 
 // isRemoved reports whether an operator has taken the node's vote, and no record before this one has given it back.
 func (w *simulation) isRemoved(n *node, record *election.Record) bool {
-	founding, wasOut := w.holderOf(record).founding, false
+	founding := w.holderOf(record).founding
+	wasOut := false
 	for _, r := range w.truth.records[n.removedAfter:] {
 		if r.founding != founding || r.number.Compare(record.RecordNumber) >= 0 {
 			continue
@@ -297,7 +300,8 @@ func (w *simulation) beginWrite(record *election.Record) bool {
 		i = (i + 1) % w.plan.Nodes
 	}
 	c := &w.calm
-	c.client, c.hasClient = w.addClient(&w.nodes[i], time.Hour, true), true
+	c.client = w.addClient(&w.nodes[i], time.Hour, true)
+	c.hasClient = true
 	c.writeDue = w.t + int64(w.recoveryLimit()+w.plan.Lease+w.changesLimit())
 
 	return true
@@ -311,7 +315,8 @@ func (w *simulation) isWritten() bool {
 		w.rare.met(RareCalmWrite)
 	case c.isOver, w.leader() < 0 && w.electable(record, false)>>c.node.index&1 == 0: // the last master has changed the record since
 	default:
-		if w.allowForSoleVoters(); w.t > max(w.calm.writeDue, w.due) {
+		w.allowForSoleVoters()
+		if w.t > max(w.calm.writeDue, w.due) {
 			w.fail("L5", "no write on %s in %v, without the nodes %07b: %s", c.node.id, time.Duration(w.t)-c.Begin, w.calm.absent, w.reasons())
 		}
 
@@ -325,8 +330,11 @@ func (w *simulation) isWritten() bool {
 func (w *simulation) endCalm() {
 	w.printf("the absent nodes return")
 	w.endClients()
-	absent, wasLocked, cluster := w.calm.absent, w.calm.isLocked, w.largestCluster()
-	w.calm, w.net.cut = calm{}, [MaxNodes][MaxNodes]int8{}
+	absent := w.calm.absent
+	wasLocked := w.calm.isLocked
+	cluster := w.largestCluster()
+	w.calm = calm{}
+	w.net.cut = [MaxNodes][MaxNodes]int8{}
 	for i := range w.nodes {
 		if n := &w.nodes[i]; !n.retired && !n.keptOff && (wasLocked || absent>>i&1 == 1) {
 			w.joinCluster(n, cluster)

@@ -55,7 +55,8 @@ func (w *simulation) checkOneMaster(n *node) {
 	}
 	if !w.isMaster(n) {
 		if w.truth.acting == n.index {
-			w.truth.acting, w.truth.previousMaster = -1, n.index
+			w.truth.acting = -1
+			w.truth.previousMaster = n.index
 			if w.t-w.truth.began < int64(w.plan.Lease) {
 				w.rare.met(RareQuick)
 			}
@@ -76,7 +77,8 @@ func (w *simulation) checkOneMaster(n *node) {
 		return
 	}
 	w.recordMaster(n)
-	w.truth.acting, w.truth.began = n.index, w.t
+	w.truth.acting = n.index
+	w.truth.began = w.t
 }
 
 // checkTwoMasters tolerates two masters only after a wrong statement of an operator.
@@ -148,7 +150,8 @@ func (w *simulation) checkElected(n *node, term election.Term, isCaretaker bool)
 	n.leads = n.founding
 	w.checkInherited(n, term, isCaretaker)
 	w.checkPauseHonored(n)
-	t, newest := w.truth.of(n.founding, term), &w.truth.foundings[n.founding].newest
+	t := w.truth.of(n.founding, term)
+	newest := &w.truth.foundings[n.founding].newest
 	switch {
 	case t.holder == n.index && (t.unsaved || n.saved != nil && n.saved.Term < term): // it failed before its term was saved or known to others
 	case t.holder >= 0:
@@ -160,7 +163,8 @@ func (w *simulation) checkElected(n *node, term election.Term, isCaretaker bool)
 	case n.told:
 		w.fail("I3", "%s is elected in term %d before the services of its old mastership have stopped", n.id, term)
 	}
-	granted, record := t.granted[n.index], &n.mem.Record
+	granted := t.granted[n.index]
+	record := &n.mem.Record
 	others, _ := w.votesIn(record, func(id int) bool { return id != int(n.voter) && granted>>id&1 == 1 })
 	sum, all := w.votesIn(record, func(id int) bool { return id == int(n.voter) || granted>>id&1 == 1 })
 	isWitnessed := granted&^(1<<n.voter) != 0 // a listed voter that has returned its vote counts, too
@@ -186,7 +190,8 @@ func (w *simulation) isForgotten(n *node, term election.Term) bool {
 
 // checkSame checks R1: a record has the same votes on all nodes. Its master or the founder saves it first.
 func (w *simulation) checkSame(n *node, record *election.Record, writes bool) {
-	sum, voters := uint64(0), uint64(0)
+	sum := uint64(0)
+	voters := uint64(0)
 	for _, v := range record.Voters {
 		sum = sum*0x100000001b3 + uint64(v.ID)<<2 + uint64(v.Votes)
 		voters |= 1 << v.ID
@@ -291,7 +296,8 @@ func (w *simulation) checkViceReplaced(n *node, next election.NodeID) {
 	if i < 0 || next == "" || w.truth.acting != n.index || max(w.truth.began, n.startedAt, n.drifted) > n.namedAt || n.resumedAt == n.namedAt {
 		return
 	}
-	named, heard := w.t-n.namedAt, w.t-n.heard[i].true
+	named := w.t - n.namedAt
+	heard := w.t - n.heard[i].true
 	if n.heard[i].true < w.truth.began {
 		return
 	}

@@ -54,7 +54,8 @@ func (w *simulation) checkAnswer(n *node, to int, message *election.Message, at 
 		w.checkSaved(n, n.writing, message, remaining)
 	}
 	isFirst := !question.isAnswered
-	if question.isAnswered = true; !isFirst {
+	question.isAnswered = true
+	if !isFirst {
 		return // it repeats the promise, with a newer record or value
 	}
 	w.checkDelay(n, question, at)
@@ -75,7 +76,8 @@ func (w *simulation) recordPromise(n *node, to int, message *election.Message, q
 	if p.term != message.Term && w.isVoid(p, to) {
 		*p = promised{}
 	}
-	next, before := end(question.at, int64(question.lease)), p.until
+	next := end(question.at, int64(question.lease))
+	before := p.until
 	isNewest := message.Term > p.term || message.Term == p.term && message.Round > p.made
 	if !question.givesBack || !isNewest {
 		next = max(next, before) // otherwise the master has shortened a longer promise
@@ -83,7 +85,8 @@ func (w *simulation) recordPromise(n *node, to int, message *election.Message, q
 	if isNewest {
 		p.made = message.Round
 	}
-	p.until, p.term = next, max(p.term, message.Term)
+	p.until = next
+	p.term = max(p.term, message.Term)
 	if next < before {
 		w.checkLeaseCovered(&w.nodes[to])
 	}
@@ -138,7 +141,8 @@ func (w *simulation) checkVote(n *node, to int, message *election.Message, q *re
 	if message.Term < last.term || message.Term == last.term && last.to != to {
 		w.fail("I2", "%s votes for %s in term %d after a vote for %s in term %d", n.id, message.To, message.Term, name(last.to), last.term)
 	}
-	last.term, last.to = message.Term, to
+	last.term = message.Term
+	last.to = to
 	if q.hasOlderValue {
 		w.fail("S4", "%s votes for %s, which has an older value than %v", n.id, message.To, n.mem.Value.Stamp)
 	}
@@ -168,5 +172,6 @@ func (w *simulation) checkCandidate(n *node, message *election.Message) {
 	if message.Term == last.term && last.to != n.index || message.Term < last.term {
 		w.fail("I2", "%s votes for itself in term %d after a vote for %s in term %d", n.id, message.Term, name(last.to), last.term)
 	}
-	last.term, last.to = message.Term, n.index
+	last.term = message.Term
+	last.to = n.index
 }

@@ -61,7 +61,8 @@ func (w *simulation) addClient(n *node, timeout time.Duration, isCommand bool) i
 	if n.machine == nil || n.isRelease2 {
 		return -1
 	}
-	index, newWrite := len(w.clients), w.newWrite
+	index := len(w.clients)
+	newWrite := w.newWrite
 	if newWrite == nil {
 		newWrite = appendMark
 	}
@@ -131,7 +132,8 @@ func (w *simulation) beginExchange(index int, proposal election.Proposed) {
 		return
 	}
 	c.attempt++
-	c.server, c.proposal = c.node, proposal
+	c.server = c.node
+	c.proposal = proposal
 	if master := w.index(c.node.master); master >= 0 {
 		c.server = &w.nodes[master]
 	}
@@ -161,13 +163,15 @@ func (w *simulation) serve(n *node) {
 		case e.attempt != c.attempt || c.isOver:
 		case err == nil && e.proposal.Data != "" && value.IsSameWrite(e.proposal.Base):
 			if n.writing == nil && n.proposedAt != w.t {
-				n.todo, n.proposedAt = append(n.todo, e.proposal), w.t
+				n.todo = append(n.todo, e.proposal)
+				n.proposedAt = w.t
 			}
 
 			return false
 		default:
 			if took, arrives := w.transfer(n, c.node); arrives {
-				c.value, c.hasFailed = value, err != nil
+				c.value = value
+				c.hasFailed = err != nil
 				w.scheduleClient(e.client, eventAnswer, took)
 			}
 		}
@@ -177,14 +181,16 @@ func (w *simulation) serve(n *node) {
 }
 
 func (w *simulation) endClient(c *client) {
-	if c.isOver = true; c.isCommand {
+	c.isOver = true
+	if c.isCommand {
 		w.addCommands(c.node, -1)
 	}
 }
 
 // dropClients ends the clients and exchanges of an agent that ends.
 func (w *simulation) dropClients(n *node) {
-	n.waiting, n.commands = n.waiting[:0], 0
+	n.waiting = n.waiting[:0]
+	n.commands = 0
 	for i := range w.clients {
 		if c := &w.clients[i]; c.node == n {
 			c.isOver = true

@@ -30,7 +30,8 @@ func (c *clock) read(t int64) election.Instant {
 // setRate changes the error of the rate from the true time t on.
 func (c *clock) setRate(t, wrong int64) {
 	c.at += (t - c.from) * c.rate
-	c.from, c.rate = t, million+wrong
+	c.from = t
+	c.rate = million + wrong
 }
 
 // when returns the first true time at which the clock reads at least i, but not before the last change of

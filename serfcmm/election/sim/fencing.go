@@ -101,7 +101,8 @@ func (w *simulation) followFencing(n *node) {
 			w.fencing.jobs[n.job].isCanceled = w.t < w.fencing.jobs[n.job].sentAt
 			w.rare.met(RarePowerOffCanceled)
 		}
-		if n.attempt = next; next.ID != 0 {
+		n.attempt = next
+		if next.ID != 0 {
 			w.beginPowerOff(n)
 		}
 	}
@@ -109,7 +110,8 @@ func (w *simulation) followFencing(n *node) {
 		w.writeSuccessor(n, wanted)
 	}
 	if i := w.index(n.machine.PoweredOff()); i >= 0 && n.poweredOnIn != n.machine.Lease().Term {
-		if n.poweredOnIn = n.machine.Lease().Term; w.plan.Seed%4 != 0 {
+		n.poweredOnIn = n.machine.Lease().Term
+		if w.plan.Seed%4 != 0 {
 			w.powerOn(&w.nodes[i], randomUpTo(&n.rand, w.plan.deviceTime()))
 		}
 	}
@@ -117,7 +119,8 @@ func (w *simulation) followFencing(n *node) {
 
 func (w *simulation) writeSuccessor(n *node, wanted election.Successor) {
 	index := w.addClient(n, w.plan.Lease, false)
-	if n.writer = index + 1; index >= 0 {
+	n.writer = index + 1
+	if index >= 0 {
 		w.clients[index].write = setClause(index, "successor", func(current election.Value) (string, bool) {
 			return successorText(wanted), decodeClauses(current.Data).Successor != wanted
 		})
@@ -139,7 +142,8 @@ func (w *simulation) beginPowerOff(n *node) {
 	case promise.until > w.t && !w.isVoid(promise, target.index):
 		w.fail("F1", "%s powers off %s, and has promised it until true time %v", n.id, target.id, time.Duration(promise.until))
 	}
-	most, fate := w.plan.deviceTime(), n.rand.Uint64()%3
+	most := w.plan.deviceTime()
+	fate := n.rand.Uint64() % 3
 	isFaulty := !w.healed && int(n.rand.Uint64()%1000) < w.plan.BadDevices
 	if isFaulty && fate == 0 {
 		most = 2 * w.plan.Fence
@@ -162,7 +166,9 @@ func (n *node) cutsPower(now int64, other *node) bool {
 	if n.machine == nil {
 		return false
 	}
-	hasOtherMaster, lead, isVoter := n.mem.Master.Node != n.id, 0, false
+	hasOtherMaster := n.mem.Master.Node != n.id
+	lead := 0
+	isVoter := false
 	for _, v := range n.mem.Record.Voters {
 		isVoter = isVoter || v.Node == other.id
 		if v.ID == n.mem.Voter {
@@ -250,9 +256,11 @@ func (w *simulation) succeed(n *node) {
 	if n.mem.Record.Term <= before.newest && !before.careless {
 		w.fail("I2", "%s takes over in term %d after a mastership of term %d", n.id, n.mem.Record.Term, before.newest)
 	}
-	before.at, before.listed = w.t, n.listed
+	before.at = w.t
+	before.listed = n.listed
 	w.truth.foundings = append(w.truth.foundings, before)
-	n.founding, n.founds = len(w.truth.foundings)-1, true
+	n.founding = len(w.truth.foundings) - 1
+	n.founds = true
 	w.truth.voters[n.voter].promises = [MaxNodes]promised{}
 	w.checkNewest(n, n.mem.Value.Stamp, "takes over with")
 }
@@ -313,7 +321,8 @@ func (w *simulation) awaitsDevice() bool {
 	if w.fencing.pending == 0 {
 		return false
 	}
-	if w.due = max(w.due, w.t+int64(w.recoveryLimit())); w.t > int64(w.plan.Heal+20*w.plan.Fence)+int64(time.Hour) {
+	w.due = max(w.due, w.t+int64(w.recoveryLimit()))
+	if w.t > int64(w.plan.Heal+20*w.plan.Fence)+int64(time.Hour) {
 		w.fail("L1", "the power-offs do not end")
 	}
 

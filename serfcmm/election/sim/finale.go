@@ -43,7 +43,9 @@ func (w *simulation) beginFinale() bool {
 
 func (w *simulation) await(what string, limit time.Duration, step func() bool) {
 	f := &w.fencing.finale
-	f.what, f.due, f.step = what, w.t+int64(limit), step
+	f.what = what
+	f.due = w.t + int64(limit)
+	f.step = step
 }
 
 // whenLater returns a step that calls next after the delay.
@@ -151,7 +153,8 @@ func (w *simulation) checkFinale() {
 
 func (w *simulation) endFinale() {
 	f := &w.fencing.finale
-	f.isActive, f.isOver = false, true
+	f.isActive = false
+	f.isOver = true
 	w.net.cut = [MaxNodes][MaxNodes]int8{}
 	for _, n := range []*node{f.master, f.successor} {
 		if n.machine == nil {

@@ -99,7 +99,10 @@ func (g *generator) disks() {
 			f.Every = g.leases(0.2, 2.5)
 		}
 		if f.Kind == KindSlow && g.chance(300) {
-			f.Every, f.Record, f.At, f.For = 0, true, f.At/2, p.Heal
+			f.Every = 0
+			f.Record = true
+			f.At = f.At / 2
+			f.For = p.Heal
 		}
 		p.Faults = append(p.Faults, f)
 	}
@@ -144,7 +147,8 @@ func (g *generator) cluster() {
 	p := &g.plan
 	p.Nodes = pick(g, 2, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7)
 	all := uint8(1<<p.Nodes - 1)
-	p.Voters, p.Eligible = all, all
+	p.Voters = all
+	p.Eligible = all
 	if p.Nodes >= 3 && g.chance(200) {
 		p.Eligible &^= 1 << g.IntN(p.Nodes)
 	}
@@ -158,7 +162,8 @@ func (g *generator) cluster() {
 	if able := p.Voters & p.Eligible; able != 0 && g.chance(30) {
 		p.Eligible = able & -able // all others are witnesses
 	}
-	p.Listed, p.Fresh = all, g.chance(400)
+	p.Listed = all
+	p.Fresh = g.chance(400)
 	if g.theme.tables {
 		p.Listed = g.table()
 	}
@@ -170,7 +175,8 @@ func (g *generator) cluster() {
 	}
 	p.Fallback = p.Seed%5 == 0
 	if g.chance(60) {
-		p.FlapLimit, p.Window = 1+g.IntN(2), g.leases(3, 8)
+		p.FlapLimit = 1 + g.IntN(2)
+		p.Window = g.leases(3, 8)
 	}
 	for range p.Nodes {
 		boot := g.leases(0, 0.1)
@@ -237,7 +243,8 @@ func (g *generator) badNetwork() NetworkConditions {
 		networkConditions.Duplicate = g.IntN(400)
 	}
 	if g.chance(500) {
-		networkConditions.Delayed, networkConditions.MaxExtraDelay = g.IntN(pick(g, 20, 300)), g.leases(0.1, 3)
+		networkConditions.Delayed = g.IntN(pick(g, 20, 300))
+		networkConditions.MaxExtraDelay = g.leases(0.1, 3)
 	}
 
 	return networkConditions
@@ -260,10 +267,13 @@ func (g *generator) fault(end time.Duration) Fault {
 		f.For = g.leases(0.1, pick(g, 1, 2, 5.0))
 		f.MidStep = f.Kind == KindStall && g.chance(400)
 	case KindKill:
-		f.For, f.Record, f.MidStep = g.leases(0.01, pick(g, 0.5, 1, 3.0)), g.chance(700), g.chance(300)
+		f.For = g.leases(0.01, pick(g, 0.5, 1, 3.0))
+		f.Record = g.chance(700)
+		f.MidStep = g.chance(300)
 		f.NoState = !f.Record && g.chance(500)
 	case KindCrash:
-		f.Disk, f.MidStep = pick(g, DiskKept, DiskKept, DiskLost), g.chance(300)
+		f.Disk = pick(g, DiskKept, DiskKept, DiskLost)
+		f.MidStep = g.chance(300)
 	case KindClock:
 		f.ClockError = g.clockError()
 	case KindHandover:
@@ -274,16 +284,20 @@ func (g *generator) fault(end time.Duration) Fault {
 			f.Other = NodeNone
 		}
 	case KindRestart:
-		f.Node, f.Record = NodeMaster, g.chance(200)
+		f.Node = NodeMaster
+		f.Record = g.chance(200)
 		f.For = g.leases(0.01, 1+3*float64(g.plan.Grace)/float64(2*g.plan.Lease))
 	case KindTable:
-		f.From, f.For = g.table(), g.leases(0, pick(g, 0.2, 1, 4.0))
+		f.From = g.table()
+		f.For = g.leases(0, pick(g, 0.2, 1, 4.0))
 	case KindWipe, KindWreck:
 		f.From = uint8(1 + g.IntN(1<<g.plan.Nodes-1))
 	case KindReset, KindFence:
-		f.Node, f.Careless = g.IntN(g.plan.Nodes), g.chance(400)
+		f.Node = g.IntN(g.plan.Nodes)
+		f.Careless = g.chance(400)
 	case KindRemove:
-		f.Node, f.Other = NodeMaster, g.IntN(g.plan.Nodes)
+		f.Node = NodeMaster
+		f.Other = g.IntN(g.plan.Nodes)
 	case KindDown:
 		f.Record = g.chance(500)
 	case KindUnknown, KindDrift, KindLock, KindLeave, KindUnsaved, KindUpgrade, KindTiming, KindSlow, KindWrite, KindPause:
@@ -297,7 +311,8 @@ func (g *generator) fault(end time.Duration) Fault {
 func (g *generator) operator(f Fault, end time.Duration) {
 	word := Fault{Kind: KindFence, At: f.At + f.For/2, Node: 0, Other: NodeNone, Careless: g.chance(150)}
 	if f.Disk == DiskLost || f.Kind == KindWreck {
-		word.Kind, word.At = KindReset, f.At+f.For+g.leases(0, 0.5)
+		word.Kind = KindReset
+		word.At = f.At + f.For + g.leases(0, 0.5)
 	}
 	if (f.Kind == KindCrash || f.Kind == KindWreck) && word.At < end && g.chance(300) {
 		word.Node = g.IntN(g.plan.Nodes)

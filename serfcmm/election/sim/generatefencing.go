@@ -32,7 +32,9 @@ func generateFencing(seed uint64) Plan {
 	p.Heal = g.leases(10, 20) + p.Fence
 	for range 1 + g.IntN(g.theme.faults) {
 		f := g.fault(p.Heal - readyAfter*p.Lease)
-		if f.At, f.Careless = f.At+readyAfter*p.Lease, false; len(p.Faults) > 0 && g.chance(500) {
+		f.At = f.At + readyAfter*p.Lease
+		f.Careless = false
+		if len(p.Faults) > 0 && g.chance(500) {
 			f.At = pick(&g, p.Faults...).At + g.leases(0, pick(&g, 0.1, 1, 3))
 		}
 		if (f.Kind == KindCut || f.Kind == KindCrash) && g.chance(400) {
@@ -49,7 +51,8 @@ func generateFencing(seed uint64) Plan {
 	}
 	g.disks()
 	g.clients()
-	p.HasValue, p.Release2 = true, 0
+	p.HasValue = true
+	p.Release2 = 0
 	g.addBrokenNodes()
 
 	return g.plan
@@ -58,12 +61,19 @@ func generateFencing(seed uint64) Plan {
 // pair chooses the nodes and settings.
 func (g *generator) pair() {
 	p := &g.plan
-	p.Nodes, p.Voters, p.Eligible, p.Listed = 2, 3, 3, 3
+	p.Nodes = 2
+	p.Voters = 3
+	p.Eligible = 3
+	p.Listed = 3
 	switch {
 	case g.theme.tables:
-		p.Nodes, p.Voters, p.Eligible = 3, 7, pick[uint8](g, 3, 7)
+		p.Nodes = 3
+		p.Voters = 7
+		p.Eligible = pick[uint8](g, 3, 7)
 	case g.chance(250):
-		p.Nodes, p.Listed, p.Eligible = 3, 7, pick[uint8](g, 3, 7)
+		p.Nodes = 3
+		p.Listed = 7
+		p.Eligible = pick[uint8](g, 3, 7)
 	}
 	p.Lease = pick(g, 600*time.Millisecond, 2*time.Second, 10*time.Second)
 	p.Drift = pick(g, 10, 10, 50, 100)
@@ -71,9 +81,11 @@ func (g *generator) pair() {
 	if g.chance(500) {
 		p.Grace = g.leases(1.5, 4)
 	}
-	p.Fence, p.BadDevices = p.Grace*3/2+g.leases(5, 8), pick(g, 0, 300, 800, 1000)
+	p.Fence = p.Grace*3/2 + g.leases(5, 8)
+	p.BadDevices = pick(g, 0, 300, 800, 1000)
 	if g.chance(100) {
-		p.FlapLimit, p.Window = 1+g.IntN(2), g.leases(3, 12)
+		p.FlapLimit = 1 + g.IntN(2)
+		p.Window = g.leases(3, 12)
 	}
 	for range p.Nodes {
 		p.Boot = append(p.Boot, g.leases(0, 0.1))

@@ -10,7 +10,8 @@ import (
 // switched off.
 func (w *simulation) heal() {
 	w.printf("all faults have ended")
-	w.healed, w.losesTransfers = true, false
+	w.healed = true
+	w.losesTransfers = false
 	w.net.cut = [MaxNodes][MaxNodes]int8{}
 	w.net.air = NetworkConditions{
 		MinDelay: min(w.plan.Network.MinDelay, w.plan.Lease/200), MaxDelay: min(w.plan.Network.MaxDelay, w.plan.Lease/100),
@@ -25,7 +26,11 @@ func (w *simulation) heal() {
 	}
 	for i := range w.nodes {
 		n := &w.nodes[i]
-		n.midway, n.unsaved, n.slowSave, n.failedTests, n.isStuck = midStepFault{}, 0, 0, 0, false
+		n.midway = midStepFault{}
+		n.unsaved = 0
+		n.slowSave = 0
+		n.failedTests = 0
+		n.isStuck = false
 		w.endInquiry(n)
 		if n.writing != nil && n.machine != nil {
 			w.scheduleSave(n)
@@ -76,7 +81,8 @@ func (w *simulation) awaitAgreement() {
 
 // largestCluster returns the cluster that an operator keeps if there are several.
 func (w *simulation) largestCluster() election.ClusterID {
-	best, most := election.ClusterID(0), 0
+	best := election.ClusterID(0)
+	most := 0
 	for i := range w.nodes {
 		state := w.nodes[i].state()
 		if state == nil || state.Cluster == 0 || len(state.Record.Voters) == 0 || w.table>>i&1 == 0 {
@@ -89,7 +95,8 @@ func (w *simulation) largestCluster() election.ClusterID {
 			}
 		}
 		if count > most {
-			best, most = state.Cluster, count
+			best = state.Cluster
+			most = count
 		}
 	}
 
@@ -106,14 +113,16 @@ func (w *simulation) joinCluster(n *node, cluster election.ClusterID) {
 	if n.machine == nil || n.paused || n.told || n.leading {
 		w.settle(n)
 		w.powerOff(n)
-		n.standing.Qualified, n.left = false, false
+		n.standing.Qualified = false
+		n.left = false
 		n.startGen++
 		w.start(n)
 	}
 	w.writeConfig(n)
 	w.applyEvents(n, election.Configured{Config: n.config})
 	forget := election.ForgetRequested{Voter: w.truth.newVoter(n.index), Cluster: w.truth.newCluster()}
-	if w.applyEvents(n, forget); n.mem.Cluster == state.Cluster { // rejected, because it follows a master
+	w.applyEvents(n, forget)
+	if n.mem.Cluster == state.Cluster { // rejected, because it follows a master
 		w.settle(n)
 		w.powerOff(n)
 		n.standing.Qualified = false
@@ -124,10 +133,13 @@ func (w *simulation) joinCluster(n *node, cluster election.ClusterID) {
 }
 
 func (w *simulation) restore(n *node) {
-	n.drifting, n.listed = false, w.table
+	n.drifting = false
+	n.listed = w.table
 	n.config = w.plan.config(n.index)
 	w.writeConfig(n)
-	n.left, n.leaving, n.keptOff = false, false, false
+	n.left = false
+	n.leaving = false
+	n.keptOff = false
 	n.standing = election.Readiness{Qualified: !w.calm.isLocked, Up: true}
 	if n.machine == nil {
 		n.startGen++

@@ -97,9 +97,11 @@ func (w *simulation) endFault(i int, hit uint32) {
 
 // setCut changes the number of faults that disconnect each link.
 func (w *simulation) setCut(f *Fault, hit int, by int8) {
-	from, to := f.From, f.To
+	from := f.From
+	to := f.To
 	if from == 0 && to == 0 {
-		from, to = 1<<hit, 0xff&^(1<<hit)
+		from = 1 << hit
+		to = 0xff &^ (1 << hit)
 	}
 	for a := range w.plan.Nodes {
 		for b := range w.plan.Nodes {
@@ -157,7 +159,8 @@ func (w *simulation) pause(n *node, f *Fault, i int) {
 
 func (w *simulation) pauseFor(n *node, f *Fault) {
 	w.settle(n)
-	n.paused, n.frozen = true, f.Kind == KindFreeze
+	n.paused = true
+	n.frozen = f.Kind == KindFreeze
 	n.pauseGen++
 	w.after(n, f.For, eventResume, n.pauseGen)
 }
@@ -171,7 +174,8 @@ func (w *simulation) resume(n *node) {
 	}
 	n.frozen = false
 	w.settle(n)
-	n.paused, n.resumedAt = false, w.t
+	n.paused = false
+	n.resumedAt = w.t
 	if h := n.held; h != nil {
 		n.held = nil
 		n.question = h.question
@@ -222,8 +226,12 @@ func (w *simulation) die(n *node, f *Fault) {
 			n.record.Term = 0 // the guard has its own copy
 		}
 		if f.NoState && n.disk != nil {
-			n.record.Term, n.leftovers, n.master = 0, true, ""
-			n.leading, n.lost, n.acted = false, false, false
+			n.record.Term = 0
+			n.leftovers = true
+			n.master = ""
+			n.leading = false
+			n.lost = false
+			n.acted = false
 		}
 
 		return
@@ -258,7 +266,8 @@ func (w *simulation) loseDisks(f *Fault) {
 
 // changeTable installs a new node table on each node at a random time.
 func (w *simulation) changeTable(f *Fault) {
-	w.table, w.hasTableChanged = f.From, true
+	w.table = f.From
+	w.hasTableChanged = true
 	for i := range w.nodes {
 		if f.From>>i&1 == 1 {
 			w.push(timedEvent{at: w.t + int64(randomUpTo(&w.nodes[i].rand, f.For)), what: eventTable, node: int8(i), arg: int32(f.From)})

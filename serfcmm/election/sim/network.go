@@ -32,8 +32,11 @@ type packet struct {
 }
 
 func (n *network) reset(plan *Plan) {
-	n.air, n.sent, n.lateUntil = plan.Network, 0, 0
-	n.slab, n.free = n.slab[:0], n.free[:0]
+	n.air = plan.Network
+	n.sent = 0
+	n.lateUntil = 0
+	n.slab = n.slab[:0]
+	n.free = n.free[:0]
 	for from := range plan.Nodes {
 		for to := range plan.Nodes {
 			n.cut[from][to] = 0
@@ -67,8 +70,10 @@ func (w *simulation) sendPacket(from, to int, message election.Message) {
 	l := packet{message: message, from: int8(from), to: int8(to), sent: w.t, founding: w.nodes[from].founding}
 	n.old[n.sent%maxReplays] = l
 	n.sent++
-	draw, worst := &n.link[from][to], &n.air
-	chance, delay := draw.Uint64(), draw.Uint64()
+	draw := &n.link[from][to]
+	worst := &n.air
+	chance := draw.Uint64()
+	delay := draw.Uint64()
 	if n.cut[from][to] > 0 || int(chance%1000) < worst.Loss {
 		return
 	}
@@ -122,13 +127,21 @@ func (w *simulation) deliver(i int32) {
 
 // stripRegister removes the fields that version 0.2 neither sends nor reads.
 func stripRegister(m *election.Message) {
-	m.Features, m.Stamp, m.Committed, m.Caretaker, m.Readiness.Faults = 0, election.Stamp{}, false, false, 0
-	m.Resignation, m.MasterIsOff, m.Readiness.InBackoff, m.Readiness.IsStale = election.ResignsNot, false, false, false
+	m.Features = 0
+	m.Stamp = election.Stamp{}
+	m.Committed = false
+	m.Caretaker = false
+	m.Readiness.Faults = 0
+	m.Resignation = election.ResignsNot
+	m.MasterIsOff = false
+	m.Readiness.InBackoff = false
+	m.Readiness.IsStale = false
 }
 
 // transfer returns how long a request of the peer protocol takes from one node to another, or false if it is lost.
 func (w *simulation) transfer(from, to *node) (time.Duration, bool) {
-	air, chance := &w.net.air, from.rand.Uint64()
+	air := &w.net.air
+	chance := from.rand.Uint64()
 	if from == to {
 		return 1, true
 	}
@@ -145,9 +158,11 @@ func (w *simulation) updateNetwork() {
 	worst := w.plan.Network
 	for _, i := range w.networkFaults {
 		bad := w.plan.Faults[i].Network
-		worst.Loss, worst.Duplicate = max(worst.Loss, bad.Loss), max(worst.Duplicate, bad.Duplicate)
+		worst.Loss = max(worst.Loss, bad.Loss)
+		worst.Duplicate = max(worst.Duplicate, bad.Duplicate)
 		worst.Delayed = max(worst.Delayed, bad.Delayed)
-		worst.MaxDelay, worst.MaxExtraDelay = max(worst.MaxDelay, bad.MaxDelay), max(worst.MaxExtraDelay, bad.MaxExtraDelay)
+		worst.MaxDelay = max(worst.MaxDelay, bad.MaxDelay)
+		worst.MaxExtraDelay = max(worst.MaxExtraDelay, bad.MaxExtraDelay)
 	}
 	w.net.air = worst
 }

@@ -160,7 +160,8 @@ func (w *simulation) fillDisks() {
 	cluster := w.truth.newCluster()
 	for i := range w.nodes {
 		if n := &w.nodes[i]; n.disk != nil {
-			n.disk.Record, n.disk.Cluster = record, cluster
+			n.disk.Record = record
+			n.disk.Cluster = cluster
 			w.truth.voters[n.voter].stored = record.RecordNumber
 		}
 	}
@@ -227,13 +228,29 @@ func (w *simulation) start(n *node) {
 	n.isInformed = options.KnewMaster
 	w.printf("%s starts at its %v: state %+v, lease %v, serving %v, disk %v",
 		n.id, now, options.State, options.Lease, options.Serving, n.disk != nil)
-	n.machine, n.loaded = election.New(options), n.config
+	n.machine = election.New(options)
+	n.loaded = n.config
 	if n.machine.Lease().Term > n.mem.Record.Term { // it continues a mastership that could not be saved
 		n.founding = n.leads
 	}
-	n.leading, n.lost, n.planned, n.releasing, n.away, n.leaving, n.removed, n.declaredOff = false, false, false, false, 0, false, 0, 0
-	n.resumedAt, n.startedAt, n.openCampaign, n.qualified = w.t, w.t, 0, n.standing.Qualified
-	n.todo, n.inbox, n.paused, n.frozen, n.held, n.midway = n.todo[:0], n.inbox[:0], false, false, nil, midStepFault{}
+	n.leading = false
+	n.lost = false
+	n.planned = false
+	n.releasing = false
+	n.away = 0
+	n.leaving = false
+	n.removed = 0
+	n.declaredOff = 0
+	n.resumedAt = w.t
+	n.startedAt = w.t
+	n.openCampaign = 0
+	n.qualified = n.standing.Qualified
+	n.todo = n.todo[:0]
+	n.inbox = n.inbox[:0]
+	n.paused = false
+	n.frozen = false
+	n.held = nil
+	n.midway = midStepFault{}
 	w.noteStart(n, options)
 	w.checkRestored(n)
 	w.beginInquiry(n)
@@ -249,7 +266,8 @@ func (w *simulation) start(n *node) {
 		n.lost = true
 		w.finishDemoteIn(n, w.plan.Lease/2)
 	case !n.leading && !n.lost:
-		n.lost, n.acted = true, true
+		n.lost = true
+		n.acted = true
 		w.applyEvents(n, election.DemoteStarted{})
 		w.finishDemoteIn(n, w.plan.Lease/2)
 	}
@@ -260,7 +278,9 @@ func (w *simulation) restoreState(n *node, options *election.Options) {
 	n.founding = n.diskFounding
 	if n.disk != nil {
 		state := *n.disk
-		options.State, n.saved, n.mem = &state, n.disk, n.disk
+		options.State = &state
+		n.saved = n.disk
+		n.mem = n.disk
 
 		return
 	}
@@ -268,9 +288,12 @@ func (w *simulation) restoreState(n *node, options *election.Options) {
 		w.truth.loseVoter(n.voter, n.stopped)
 		w.rare.met(RareNewVoter)
 	}
-	n.voter, n.founding, n.diskFounding = w.truth.newVoter(n.index), 0, 0
+	n.voter = w.truth.newVoter(n.index)
+	n.founding = 0
+	n.diskFounding = 0
 	options.NewVoter = n.voter
-	n.saved, n.mem = nil, &election.State{Voter: n.voter}
+	n.saved = nil
+	n.mem = &election.State{Voter: n.voter}
 }
 
 // wrong returns the current error of a node's clock.
@@ -286,8 +309,14 @@ func (w *simulation) wrong(n *node) int64 {
 func (w *simulation) stop(n *node) {
 	w.interruptSave(n)
 	w.dropClients(n)
-	n.machine, n.paused, n.frozen, n.held, n.midway = nil, false, false, nil, midStepFault{}
-	n.todo, n.inbox, n.wake = n.todo[:0], n.inbox[:0], 0
+	n.machine = nil
+	n.paused = false
+	n.frozen = false
+	n.held = nil
+	n.midway = midStepFault{}
+	n.todo = n.todo[:0]
+	n.inbox = n.inbox[:0]
+	n.wake = 0
 	n.attempt = election.Attempt{}
 	n.tickGen++
 	n.demoteGen++
@@ -298,9 +327,20 @@ func (w *simulation) stop(n *node) {
 // powerOff clears everything that is not on disk.
 func (w *simulation) powerOff(n *node) {
 	w.stop(n)
-	n.off, n.serving, n.told, n.record, n.armed = true, false, false, election.Lease{}, false
-	n.viceRecord, n.viceEnd, n.right = election.Lease{}, 0, election.Lease{}
-	n.leading, n.lost, n.acted, n.leftovers, n.master, n.isStuck = false, false, false, false, "", false
+	n.off = true
+	n.serving = false
+	n.told = false
+	n.record = election.Lease{}
+	n.armed = false
+	n.viceRecord = election.Lease{}
+	n.viceEnd = 0
+	n.right = election.Lease{}
+	n.leading = false
+	n.lost = false
+	n.acted = false
+	n.leftovers = false
+	n.master = ""
+	n.isStuck = false
 }
 
 // settle performs what the guard would have done until now.

@@ -22,7 +22,8 @@ type lastMessage struct {
 }
 
 func (w *simulation) noteStart(n *node, options election.Options) {
-	n.releaseHeard, n.resumedUntil = 0, 0
+	n.releaseHeard = 0
+	n.resumedUntil = 0
 	if until := n.machine.Lease().Until; options.Lease.Term != 0 && until != election.Forever {
 		n.resumedUntil = until
 	}
@@ -68,10 +69,16 @@ func (w *simulation) noteReceived(n *node, l *packet) {
 
 // noteSender records what a message says about its sender. A late one of another voter is no sign of life.
 func (w *simulation) noteSender(n *node, l *packet) {
-	m, h, now := &l.message, &n.heard[l.from], n.clock.read(w.t)
-	isNewest, hasVoter := m.Serial > h.serial || now.Sub(h.at) > n.loaded.Lease, m.Voter != 0
+	m := &l.message
+	h := &n.heard[l.from]
+	now := n.clock.read(w.t)
+	isNewest := m.Serial > h.serial || now.Sub(h.at) > n.loaded.Lease
+	hasVoter := m.Voter != 0
 	if isNewest {
-		h.standing, h.hash, h.serial, h.at = m.Readiness, m.Hash, m.Serial, now
+		h.standing = m.Readiness
+		h.hash = m.Hash
+		h.serial = m.Serial
+		h.at = now
 		h.hasRegister = m.Features != 0
 	}
 	if isNewest && hasVoter {
@@ -195,7 +202,8 @@ func refusalRow(refusal election.Refusal) (RareState, bool) {
 
 // noteCampaign records a request for votes.
 func (w *simulation) noteCampaign(n *node, m *election.Message) {
-	n.openCampaign, n.newestCampaign = m.Term, m.Term
+	n.openCampaign = m.Term
+	n.newestCampaign = m.Term
 	t := w.truth.of(n.founding, m.Term)
 	t.candidates |= 1 << n.index
 	if ones(t.candidates) > 1 && t.holder < 0 {
@@ -274,9 +282,11 @@ func (w *simulation) viceNamed(n *node, vice election.NodeID) {
 		}
 		w.checkPausedVice(n, vice)
 		w.checkViceReplaced(n, vice)
-		n.namedAt, n.viceSince = w.t, w.t
+		n.namedAt = w.t
+		n.viceSince = w.t
 	}
-	w.vice, n.namedVice = w.index(vice), vice
+	w.vice = w.index(vice)
+	n.namedVice = vice
 }
 
 // noteRecord records a change of the record by its master.
@@ -310,7 +320,8 @@ func (n *node) mayVote(record *election.Record) bool {
 
 // noteLost records that a master ceases or has lost its lease.
 func (w *simulation) noteLost(n *node) {
-	deaf, mute := 0, false
+	deaf := 0
+	mute := false
 	for i := range w.nodes {
 		if i != n.index && w.nodes[i].mayVote(&n.mem.Record) && w.net.cut[i][n.index] > 0 {
 			deaf++

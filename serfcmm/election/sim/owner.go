@@ -47,10 +47,13 @@ func (w *simulation) store(n *node, state *election.State, founding int) {
 	if t := w.truth.of(founding, state.Term); t.holder == n.index && n.leading {
 		t.unsaved = false
 	}
-	n.disk, n.saved, n.diskFounding = state, state, founding
+	n.disk = state
+	n.saved = state
+	n.diskFounding = founding
 	me := &w.truth.voters[state.Voter]
 	if len(state.Record.Voters) > 0 {
-		me.stored, me.founding = state.Record.RecordNumber, founding
+		me.stored = state.Record.RecordNumber
+		me.founding = founding
 	}
 	w.noteStored(state)
 }
@@ -91,7 +94,9 @@ func (w *simulation) writeViceRecord(n *node) {
 		return
 	}
 	w.noteViceLease(n, next)
-	n.viceEnd, n.viceFounding, w.viceHolder = next.Until, n.founding, n.index
+	n.viceEnd = next.Until
+	n.viceFounding = n.founding
+	w.viceHolder = n.index
 	w.checkOneVice(n)
 }
 
@@ -122,7 +127,8 @@ func (w *simulation) index(id election.NodeID) int {
 
 // roleDecided starts the members or their demote, as package levels does.
 func (w *simulation) roleDecided(n *node, d election.RoleDecided) {
-	n.master, n.isInformed = d.Master, n.isInformed || d.Master != ""
+	n.master = d.Master
+	n.isInformed = n.isInformed || d.Master != ""
 	switch {
 	case d.Role == election.RoleMaster && !d.Lost:
 		if n.lost && n.term == d.Term {
@@ -146,11 +152,15 @@ func (w *simulation) roleDecided(n *node, d election.RoleDecided) {
 }
 
 func (w *simulation) elected(n *node, term election.Term) {
-	n.leading, n.term, n.planned, n.acted = true, term, false, false
+	n.leading = true
+	n.term = term
+	n.planned = false
+	n.acted = false
 	n.demoteGen++
 	n.restGen++
 	// Check the lease before the first side effect, because the agent may have been paused since the step.
-	n.serving, n.told = n.machine.MayAct(n.clock.read(w.t)), true
+	n.serving = n.machine.MayAct(n.clock.read(w.t))
+	n.told = true
 	n.todo = append(n.todo, election.ServingChanged{Serving: true})
 	w.after(n, randomUpTo(&n.rand, w.plan.Lease), eventViceStopped, n.startGen)
 }
@@ -218,7 +228,11 @@ func (w *simulation) demoteFinished(n *node) {
 		return
 	}
 	release := n.planned && n.leading
-	n.serving, n.told, n.acted, n.planned, n.leftovers = false, false, false, false, false
+	n.serving = false
+	n.told = false
+	n.acted = false
+	n.planned = false
+	n.leftovers = false
 	w.applyEvents(n, election.ServingChanged{})
 	n.releasing = release && n.rand.Uint64()%2 == 0
 	if n.releasing {
@@ -264,7 +278,8 @@ func (w *simulation) restartGranted(n *node, granted election.RestartGranted) {
 		w.rare.met(RareGraceUnused)
 	}
 	if n.away == 0 || n.stays || granted.Until == 0 && n.rand.Uint64()%2 == 0 {
-		n.away, n.stays = 0, false
+		n.away = 0
+		n.stays = false
 
 		return
 	}
@@ -286,7 +301,8 @@ func (w *simulation) refused(n *node, event election.Event, err error) {
 		w.rare.met(RareConflict)
 	}
 	if _, release := event.(election.ReleaseRequested); release && n.leading && !n.lost && !n.told {
-		n.serving, n.told = true, true
+		n.serving = true
+		n.told = true
 		n.todo = append(n.todo, election.ServingChanged{Serving: true})
 	}
 }
@@ -325,7 +341,9 @@ func (w *simulation) accepted(n *node, event election.Event) {
 	case election.ForgetRequested:
 		w.rare.met(RareForgot)
 		w.truth.loseVoter(n.voter, w.t)
-		n.voter, n.saved, n.reported = event.Voter, nil, election.Stamp{}
+		n.voter = event.Voter
+		n.saved = nil
+		n.reported = election.Stamp{}
 		if !n.founds {
 			n.founding = 0
 		}

@@ -36,7 +36,8 @@ func (g *generator) addPauses() {
 	}
 	add := func(f Fault) {
 		if f.At < p.Heal {
-			f.Other, f.For = NodeNone, min(f.For, p.Heal-f.At)
+			f.Other = NodeNone
+			f.For = min(f.For, p.Heal-f.At)
 			p.Faults = append(p.Faults, f)
 		}
 	}
@@ -54,7 +55,8 @@ func (g *generator) addPauses() {
 			}
 			add(f)
 		}
-		if at += g.leases(0, 3); g.chance(500) {
+		at += g.leases(0, 3)
+		if g.chance(500) {
 			add(Fault{Kind: KindPause, At: at, For: g.leases(0.5, 3), Node: NodeMaster})
 			add(g.faultInPause(at + g.leases(0, pick(g, 0.001, 0.05, 0.5))))
 			at += g.leases(0, 2)
@@ -67,7 +69,8 @@ func (g *generator) faultInPause(at time.Duration) Fault {
 	if f.Kind == KindCut {
 		g.cut(&f)
 	}
-	f.Record, f.MidStep = f.Kind == KindKill, f.Kind != KindCut && g.chance(200)
+	f.Record = f.Kind == KindKill
+	f.MidStep = f.Kind != KindCut && g.chance(200)
 
 	return f
 }

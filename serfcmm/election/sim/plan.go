@@ -197,7 +197,8 @@ func (p *Plan) config(self int) election.Config {
 		FlapLimit: p.FlapLimit, FlapWindow: p.Window, ViceFallback: p.Fallback, FallbackIfUnfit: p.Fallback,
 		FenceWindow: p.Fence, Fenceable: p.fenceable(),
 	}.DefaultTimes()
-	config.RenewEvery, config.AnsweredEvery = p.Renew, election.AnsweredInterval(p.Renew, config.CeaseAfter)
+	config.RenewEvery = p.Renew
+	config.AnsweredEvery = election.AnsweredInterval(p.Renew, config.CeaseAfter)
 
 	return config
 }

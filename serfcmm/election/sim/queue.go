@@ -50,7 +50,10 @@ type queue struct {
 	seq  uint64
 }
 
-func (q *queue) reset() { q.heap, q.seq = q.heap[:0], 0 }
+func (q *queue) reset() {
+	q.heap = q.heap[:0]
+	q.seq = 0
+}
 
 func (q *queue) push(m timedEvent) {
 	q.seq++
@@ -72,7 +75,8 @@ func (q *queue) pop() (timedEvent, bool) {
 	if len(q.heap) == 0 {
 		return timedEvent{}, false
 	}
-	top, last := q.heap[0], q.heap[len(q.heap)-1]
+	top := q.heap[0]
+	last := q.heap[len(q.heap)-1]
 	q.heap = q.heap[:len(q.heap)-1]
 	if len(q.heap) > 0 {
 		q.sink(last)

@@ -75,7 +75,8 @@ func (w *simulation) checkValueSaved(n *node) {
 	case i < 0 || w.truth.writes[i].savedBy == 0:
 		w.fail("S4", "%s has the value %v, which its writer has not saved", n.id, value.Stamp)
 	case n.hasDraft && n.saved != nil && n.saved.Value.Stamp == value.Stamp:
-		n.floor.Value, n.hasDraft = *value, false
+		n.floor.Value = *value
+		n.hasDraft = false
 	}
 }
 
@@ -122,7 +123,8 @@ func (w *simulation) checkCommitted(n *node, value election.Value) {
 
 		return
 	}
-	write, newest := &w.truth.writes[i], &w.truth.foundings[n.founding].committed
+	write := &w.truth.writes[i]
+	newest := &w.truth.foundings[n.founding].committed
 	isWriter := n.mem.Master.Node == n.id && value.Term == n.mem.Record.Term || len(n.loaded.Nodes) == 1
 	if write.isCommitted && (!isWriter || w.truth.contains(*newest, i)) {
 		return

@@ -19,7 +19,9 @@ func (w *simulation) applyRequest(n *node, f *Fault) {
 		}
 	case KindRestart:
 		if leads && n.away == 0 {
-			n.away, n.stays, n.asked = f.For, f.Record, n.loaded
+			n.away = f.For
+			n.stays = f.Record
+			n.asked = n.loaded
 			w.applyEvents(n, election.RestartRequested{})
 		}
 	case KindReset, KindFence:
@@ -35,7 +37,8 @@ func (w *simulation) applyRequest(n *node, f *Fault) {
 
 // handOver demotes the master, which then releases its term to the given node.
 func (w *simulation) handOver(n *node, to int) {
-	n.planned, n.target = true, ""
+	n.planned = true
+	n.target = ""
 	if to != NodeNone {
 		if target := w.resolveNode(to); target != n.index {
 			n.target = w.nodes[target].id
@@ -135,7 +138,8 @@ func (w *simulation) found(n *node, word bool) {
 	careless := word && !w.careful
 	w.checkNoHeir(n, word)
 	for i := range w.nodes {
-		other, serves := w.nodes[i].state(), w.nodes[i].serving || w.isMaster(&w.nodes[i]) // even if the agent has lost its state
+		other := w.nodes[i].state()
+		serves := w.nodes[i].serving || w.isMaster(&w.nodes[i]) // even if the agent has lost its state
 		remembers := other != nil && (other.Term > 0 || len(other.Record.Voters) > 0)
 		if word || i == n.index || !remembers && !serves {
 			continue
@@ -153,7 +157,8 @@ func (w *simulation) found(n *node, word bool) {
 		w.fail("I2", "%s founds the cluster again in term %d after a mastership of term %d", n.id, n.mem.Record.Term, before)
 	}
 	w.truth.foundings = append(w.truth.foundings, founding{careless: careless, newest: before, committed: -1, at: w.t, listed: n.listed})
-	n.founding, n.founds = len(w.truth.foundings)-1, true
+	n.founding = len(w.truth.foundings) - 1
+	n.founds = true
 	if !word {
 		w.rare.met(RareFounded)
 	}
@@ -174,12 +179,14 @@ func (w *simulation) setNode(n *node, f *Fault, begin bool) {
 			w.handOver(n, NodeNone)
 		}
 	case KindUnsaved:
-		if n.unsaved += delta(begin); f.Record {
+		n.unsaved += delta(begin)
+		if f.Record {
 			n.failedTests += delta(begin)
 			event = n.readiness()
 		}
 	case KindSlow:
-		if n.slowSave = 0; begin {
+		n.slowSave = 0
+		if begin {
 			n.slowSave = f.Every
 		}
 		w.losesTransfers = begin && f.Record
@@ -203,7 +210,8 @@ func (w *simulation) setNode(n *node, f *Fault, begin bool) {
 func (n *node) setStanding(f *Fault, begin bool) {
 	switch {
 	case f.Kind == KindLock:
-		n.standing.Qualified, n.isStuck = !begin, begin && f.Record
+		n.standing.Qualified = !begin
+		n.isStuck = begin && f.Record
 	case !f.Record:
 		n.standing.Up = !begin
 	case begin:
@@ -228,7 +236,8 @@ func (w *simulation) leaveOrJoin(n *node, begin bool) election.Event {
 		return nil
 	}
 	n.hasLeft = true
-	n.leaving, n.leaveBy = true, w.t+4*int64(w.plan.Lease)
+	n.leaving = true
+	n.leaveBy = w.t + 4*int64(w.plan.Lease)
 	w.after(n, w.plan.Renew, eventLeave, n.startGen)
 
 	return election.ReadinessChanged{Readiness: n.standing, Yielding: true, Leaving: true}
@@ -239,7 +248,8 @@ func (w *simulation) tryLeave(n *node) {
 	may := !n.paused && !n.told && !n.releasing && n.machine.View().MayLeave
 	switch {
 	case may, !n.paused && !n.told && w.t > n.leaveBy:
-		n.leaving, n.left = false, true
+		n.leaving = false
+		n.left = true
 		if may {
 			w.rare.met(RareLeftInOrder)
 		}

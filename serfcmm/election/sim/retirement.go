@@ -34,7 +34,8 @@ func (g *generator) addBrokenNodes() {
 	if ones(p.Voters) == 2 && g.chance(600) || p.Fence != 0 && g.chance(300) || g.chance(100) {
 		for range 1 + g.IntN(3) {
 			f := Fault{Kind: pick(g, KindUnsaved, KindUnsaved, KindLock), At: g.nearFault(), Node: g.target(), Other: NodeNone, Record: true}
-			if f.At += g.leases(0, pick(g, 0, 1.0)); f.At < p.Heal {
+			f.At += g.leases(0, pick(g, 0, 1.0))
+			if f.At < p.Heal {
 				f.For = min(g.leases(0.1, pick(g, 2, 6.0)), p.Heal-f.At)
 				p.Faults = append(p.Faults, f)
 			}
@@ -90,7 +91,8 @@ func (w *simulation) inherited(n *node) {
 
 // confirmFencing applies an operator's statement. On a node without a value the operator accepts a loss of data.
 func (w *simulation) confirmFencing(n *node, statement election.FencingConfirmed) {
-	if w.applyEvents(n, statement); n.machine != nil && errors.Is(n.refusal, election.ErrDataLoss) {
+	w.applyEvents(n, statement)
+	if n.machine != nil && errors.Is(n.refusal, election.ErrDataLoss) {
 		statement.AcceptsDataLoss = true
 		w.applyEvents(n, statement)
 	}
@@ -98,7 +100,8 @@ func (w *simulation) confirmFencing(n *node, statement election.FencingConfirmed
 
 // noteStatement records a statement that the node has accepted.
 func (w *simulation) noteStatement(n *node, off []election.NodeID) {
-	if n.goesAlone = !n.founds && n.machine.Lease().Term != 0; w.careful && n.founds {
+	n.goesAlone = !n.founds && n.machine.Lease().Term != 0
+	if w.careful && n.founds {
 		w.fencedBy = n
 	}
 	if n.goesAlone {
@@ -126,7 +129,8 @@ func (w *simulation) returnEarly() bool {
 		}
 	}
 	w.rare.met(RareReturnedEarly)
-	w.fencedBy, w.due = nil, w.t+int64(w.recoveryLimit())
+	w.fencedBy = nil
+	w.due = w.t + int64(w.recoveryLimit())
 
 	return true
 }

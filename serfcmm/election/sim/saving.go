@@ -60,8 +60,14 @@ func (w *simulation) restoreStorage(n *node, options *election.Options) {
 	if n.hasDraft && n.disk != nil && options.Lease.Term != 0 {
 		w.rare.met(RareDraftResumed)
 	}
-	n.floor, n.hasDraft, n.hasFailed, n.isResuming = *n.mem, false, false, true
-	n.requests, n.renewedAt, n.master, n.reported = n.requests[:0], options.Now, "", election.Stamp{}
+	n.floor = *n.mem
+	n.hasDraft = false
+	n.hasFailed = false
+	n.isResuming = true
+	n.requests = n.requests[:0]
+	n.renewedAt = options.Now
+	n.master = ""
+	n.reported = election.Stamp{}
 }
 
 // saveTime returns the longest time of a save. After the faults every disk is fast enough for the lease.
@@ -87,7 +93,8 @@ func (w *simulation) longestSave() (longest time.Duration) {
 }
 
 func (w *simulation) beginSave(n *node, state *election.State) {
-	n.writing, n.writingFounding = state, n.founding
+	n.writing = state
+	n.writingFounding = n.founding
 	n.isDraft = state.Record.RecordNumber != n.mem.Record.RecordNumber || state.Value.Stamp != n.mem.Value.Stamp
 	w.scheduleSave(n)
 }
@@ -124,10 +131,12 @@ func (w *simulation) interruptSave(n *node) {
 
 // land completes the save in progress, and checks I2 and R1 for it. Only a draft may be withdrawn.
 func (w *simulation) land(n *node) {
-	state, floor := n.writing, &n.floor
+	state := n.writing
+	floor := &n.floor
 	n.writing = nil
 	if state.Voter != n.voter { // the node has forgotten its cluster since, but a crash now brings the old voter back
-		n.disk, n.diskFounding = state, n.writingFounding
+		n.disk = state
+		n.diskFounding = n.writingFounding
 
 		return
 	}
@@ -138,7 +147,9 @@ func (w *simulation) land(n *node) {
 	if d := n.saved; n.hasDraft && d != nil && (state.Record.Compare(d.Record.RecordNumber) < 0 || state.Value.Compare(d.Value.Stamp) < 0) {
 		w.rare.met(RareDraftWithdrawn)
 	}
-	if n.hasDraft, floor.Term = n.isDraft, state.Term; !n.isDraft {
+	n.hasDraft = n.isDraft
+	floor.Term = state.Term
+	if !n.isDraft {
 		*floor = *state
 	}
 	w.store(n, state, n.writingFounding)
@@ -153,7 +164,8 @@ func (w *simulation) checkRestored(n *node) {
 
 // checkChanges checks R1, R4 and S4 for the changes that a step has made visible, or has begun to save.
 func (w *simulation) checkChanges(n *node, persist *election.State) {
-	before, now := &n.before, n.mem
+	before := &n.before
+	now := n.mem
 	if now.Value.Stamp != before.Value.Stamp {
 		w.checkValueSaved(n)
 	}
@@ -173,14 +185,16 @@ func (w *simulation) checkChanges(n *node, persist *election.State) {
 				w.fail("R4", "%s announces record %v (%v), on disk may be %v", n.id, now.Record.RecordNumber, now.Record, d.Record.RecordNumber)
 			}
 		}
-		n.floor.Record, n.hasDraft = now.Record, false
+		n.floor.Record = now.Record
+		n.hasDraft = false
 	}
 	w.checkSame(n, &now.Record, writes)
 }
 
 // noteRequest records a request before the machine handles it.
 func (w *simulation) noteRequest(n *node, l *packet) {
-	m, d := &l.message, n.saved
+	m := &l.message
+	d := n.saved
 	if m.Kind != election.KindRenew && m.Kind != election.KindVote {
 		return
 	}

@@ -24,7 +24,9 @@ func shrinkOnce(plan Plan, again func(Plan) bool) Plan {
 	plan = fewerFaults(plan, again)
 	for _, change := range simplifications() {
 		smaller := plan
-		smaller.ClockErrors, smaller.Boot, smaller.Faults = slices.Clone(plan.ClockErrors), slices.Clone(plan.Boot), slices.Clone(plan.Faults)
+		smaller.ClockErrors = slices.Clone(plan.ClockErrors)
+		smaller.Boot = slices.Clone(plan.Boot)
+		smaller.Faults = slices.Clone(plan.Faults)
 		change(&smaller)
 		smaller.Network.MinDelay = min(smaller.Network.MinDelay, smaller.Network.MaxDelay)
 		if again(smaller) {
@@ -65,15 +67,25 @@ func fewerFaults(plan Plan, again func(Plan) bool) Plan {
 // simplifications returns the simplifications of a whole plan. Each is idempotent.
 func simplifications() []func(*Plan) {
 	return []func(*Plan){
-		func(p *Plan) { p.Network.Loss, p.Network.Duplicate, p.Network.Delayed = 0, 0, 0 },
+		func(p *Plan) {
+			p.Network.Loss = 0
+			p.Network.Duplicate = 0
+			p.Network.Delayed = 0
+		},
 		func(p *Plan) { p.Network.Loss = 0 },
 		func(p *Plan) { p.Network.Duplicate = 0 },
-		func(p *Plan) { p.Network.Delayed, p.Network.MaxExtraDelay = 0, 0 },
+		func(p *Plan) {
+			p.Network.Delayed = 0
+			p.Network.MaxExtraDelay = 0
+		},
 		func(p *Plan) { p.Network.MaxDelay = min(p.Network.MaxDelay, p.Lease/1000) },
 		func(p *Plan) { p.Network.MaxDelay = min(p.Network.MaxDelay, p.Lease/100) },
 		func(p *Plan) { clear(p.ClockErrors) },
 		func(p *Plan) { p.Grace = 0 },
-		func(p *Plan) { p.FlapLimit, p.Window = 0, 0 },
+		func(p *Plan) {
+			p.FlapLimit = 0
+			p.Window = 0
+		},
 		func(p *Plan) { p.Settle = min(p.Settle, p.Lease) },
 		func(p *Plan) { p.Settle = 0 },
 		func(p *Plan) { p.Fresh = false },
@@ -101,8 +113,11 @@ func dropLastNode(p *Plan) {
 	}
 	p.Nodes--
 	all := uint8(1<<p.Nodes - 1)
-	p.ClockErrors, p.Boot = p.ClockErrors[:p.Nodes], p.Boot[:p.Nodes]
-	p.Voters, p.Eligible, p.Listed = p.Voters&all, p.Eligible&all, p.Listed&all
+	p.ClockErrors = p.ClockErrors[:p.Nodes]
+	p.Boot = p.Boot[:p.Nodes]
+	p.Voters = p.Voters & all
+	p.Eligible = p.Eligible & all
+	p.Listed = p.Listed & all
 	if p.Voters == 0 {
 		p.Voters = all
 	}
@@ -121,7 +136,11 @@ func faultSimplifications() []func(*Fault) {
 		func(f *Fault) { f.MidStep = false },
 		func(f *Fault) { f.Every = 0 },
 		func(f *Fault) { f.Count = min(f.Count, 1) },
-		func(f *Fault) { f.Network.Loss, f.Network.Duplicate, f.Network.Delayed = 0, 0, 0 },
+		func(f *Fault) {
+			f.Network.Loss = 0
+			f.Network.Duplicate = 0
+			f.Network.Delayed = 0
+		},
 		func(f *Fault) { f.Disk = DiskKept },
 		func(f *Fault) { f.NoState = false },
 		func(f *Fault) { f.For /= 2 },

@@ -31,7 +31,8 @@ func (w *simulation) drain(n *node) {
 func (w *simulation) step(n *node, event election.Event) {
 	w.settle(n)
 	now := n.clock.read(w.t)
-	before, record := n.machine.Lease(), n.mem.Record.RecordNumber
+	before := n.machine.Lease()
+	record := n.mem.Record.RecordNumber
 	result := n.machine.Step(now, event)
 	w.steps++
 	if w.log != nil {
@@ -39,7 +40,8 @@ func (w *simulation) step(n *node, event election.Event) {
 	}
 	if next, isConfig := event.(election.Configured); isConfig {
 		w.checkTiming(n, next.Config, before)
-		n.drifted, n.loaded = w.t, next.Config
+		n.drifted = w.t
+		n.loaded = next.Config
 	}
 	isQualified := n.qualified
 	if ready, told := event.(election.ReadinessChanged); told {
@@ -49,7 +51,8 @@ func (w *simulation) step(n *node, event election.Event) {
 	if err := n.machine.Check(); err != nil {
 		w.fail("check", "%s: %v", n.id, err)
 	}
-	if n.refusal = result.Err; result.Err != nil {
+	n.refusal = result.Err
+	if result.Err != nil {
 		w.refused(n, event, result.Err)
 		event = election.Ticked{} // the request was rejected
 	}
@@ -61,7 +64,8 @@ func (w *simulation) step(n *node, event election.Event) {
 	}
 	if term := before.Term; n.founds && term != 0 && term == n.machine.Lease().Term { // a single node continues without its state file
 		n.leads = n.founding
-		w.truth.of(n.founding, term).holder, w.truth.foundings[n.founding].newest = n.index, term
+		w.truth.foundings[n.founding].newest = term
+		w.truth.of(n.founding, term).holder = n.index
 	}
 	w.checkLease(n, before, n.machine.Lease())
 	w.checkNewTerm(n, before.Term, wasTerm)
@@ -98,14 +102,16 @@ func (w *simulation) trackState(n *node, event election.Event, persist *election
 	if persist != nil && n.writing != nil {
 		w.fail("save", "%s begins a save before the last one has ended", n.id)
 	}
-	n.before, n.memory = *n.mem, n.machine.State()
+	n.before = *n.mem
+	n.memory = n.machine.State()
 	n.mem = &n.memory
 	w.trackRecord(n, event)
 }
 
 // trackRecord records from which founding the machine's record descends.
 func (w *simulation) trackRecord(n *node, event election.Event) {
-	before, state := &n.before, n.mem
+	before := &n.before
+	state := n.mem
 	if before.Record.RecordNumber == state.Record.RecordNumber && len(before.Record.Voters) > 0 || len(state.Record.Voters) == 0 {
 		return
 	}

@@ -36,7 +36,8 @@ func (p *Plan) timing(self, number int) election.Config {
 	c.AnsweredEvery = election.AnsweredInterval(c.RenewEvery, c.CeaseAfter)
 	c.Stagger = percent(c.Lease, 2, 6, 25)
 	c.RestartGrace = percent(c.Lease, 0, 100, 300)
-	c.FlapLimit, c.FlapWindow = g.IntN(3), percent(p.Lease, 100, 300)
+	c.FlapLimit = g.IntN(3)
+	c.FlapWindow = percent(p.Lease, 100, 300)
 
 	return c
 }
@@ -55,7 +56,8 @@ func (w *simulation) loadTiming(n *node, number int) {
 	}
 	n.config = w.plan.timing(n.index, number)
 	w.writeConfig(n)
-	w.longestLease, w.longestInterval = max(w.longestLease, n.config.Lease), max(w.longestInterval, n.config.AnsweredEvery)
+	w.longestLease = max(w.longestLease, n.config.Lease)
+	w.longestInterval = max(w.longestInterval, n.config.AnsweredEvery)
 	w.printf("%s receives the settings %+v", n.id, n.config)
 	if n.machine != nil {
 		w.applyEvents(n, election.Configured{Config: n.config})

@@ -100,14 +100,17 @@ func (r *Runner) Trace(plan Plan, transcript io.Writer) Outcome { return r.run(p
 
 func (r *Runner) run(plan Plan, log io.Writer) (outcome Outcome) {
 	w := &r.w
-	w.rare, w.log, w.newWrite = &r.Rare, log, r.NewWrite
+	w.rare = &r.Rare
+	w.log = log
+	w.newWrite = r.NewWrite
 	w.begin(plan)
 	defer func() {
 		if panicked := recover(); panicked != nil {
 			w.fail("panic", "%v", panicked)
 		}
 		outcome = Outcome{Violation: w.broken, Steps: w.steps, Masters: w.truth.masterships, End: time.Duration(w.t)}
-		outcome.Calls, outcome.Foundings = w.calls(), len(w.truth.foundings)-1
+		outcome.Calls = w.calls()
+		outcome.Foundings = len(w.truth.foundings) - 1
 		if w.agreed != 0 {
 			outcome.Agreed = time.Duration(w.agreed - w.healedAt)
 		}
@@ -129,12 +132,31 @@ func (r *Runner) run(plan Plan, log io.Writer) (outcome Outcome) {
 }
 
 func (w *simulation) begin(plan Plan) {
-	w.plan, w.t, w.end, w.healed, w.due, w.agreed, w.agreedOn = plan, 0, math.MaxInt64, false, 0, 0, 0
-	w.networkFaults, w.vice, w.steps, w.broken = w.networkFaults[:0], -1, 0, nil
-	w.viceHolder, w.longestLease = -1, plan.Lease
-	w.longestInterval, w.hasTableChanged, w.losesTransfers = plan.config(0).AnsweredEvery, false, false
-	w.clients, w.fetches, w.healedAt, w.restartEnd, w.calm = w.clients[:0], w.fetches[:0], 0, 0, calm{}
-	w.table, w.careful, w.spoiled, w.lastWord = plan.Listed, false, false, 0
+	w.plan = plan
+	w.t = 0
+	w.end = math.MaxInt64
+	w.healed = false
+	w.due = 0
+	w.agreed = 0
+	w.agreedOn = 0
+	w.networkFaults = w.networkFaults[:0]
+	w.vice = -1
+	w.steps = 0
+	w.broken = nil
+	w.viceHolder = -1
+	w.longestLease = plan.Lease
+	w.longestInterval = plan.config(0).AnsweredEvery
+	w.hasTableChanged = false
+	w.losesTransfers = false
+	w.clients = w.clients[:0]
+	w.fetches = w.fetches[:0]
+	w.healedAt = 0
+	w.restartEnd = 0
+	w.calm = calm{}
+	w.table = plan.Listed
+	w.careful = false
+	w.spoiled = false
+	w.lastWord = 0
 	if w.hashes[0] == "" {
 		for i := range w.hashes {
 			w.hashes[i] = "table " + strconv.Itoa(i)

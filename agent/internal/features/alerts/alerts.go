@@ -59,7 +59,9 @@ func Add(h *host.Host, runner Runner, saved port.Store) {
 
 // restore loads the state of the previous agent. An unreadable state costs at most a repeated alert.
 func (f *feature) restore() {
-	f.machines, f.wake, f.saved = map[string]*alert.Machine{}, timers.Never, []byte("{}")
+	f.machines = map[string]*alert.Machine{}
+	f.wake = timers.Never
+	f.saved = []byte("{}")
 	var states map[string]alert.State
 	text, isSameBoot, err := f.store.LoadAlerts()
 	if err == nil && text != nil {
@@ -72,7 +74,8 @@ func (f *feature) restore() {
 		return
 	}
 	for name, state := range states {
-		f.machines[name], f.saved = alert.Restore(state, isSameBoot), nil
+		f.machines[name] = alert.Restore(state, isSameBoot)
+		f.saved = nil
 	}
 }
 
@@ -80,12 +83,15 @@ func (f *feature) deadline() levels.Instant { return f.wake }
 
 // follow steps the machines if the status or the configuration has changed, or a deadline has passed.
 func (f *feature) follow(now levels.Instant) {
-	status, c := f.Status(), f.Config()
+	status := f.Status()
+	c := f.Config()
 	if status == nil || f.runner == nil || status == f.seenStatus && c == f.seenConfig && now < f.wake {
 		return
 	}
 	isReloaded := c != f.seenConfig
-	f.seenStatus, f.seenConfig, f.wake = status, c, timers.Never
+	f.seenStatus = status
+	f.seenConfig = c
+	f.wake = timers.Never
 	for name, machine := range f.machines {
 		if isReloaded {
 			machine.Retry()
@@ -130,7 +136,8 @@ func (f *feature) deliver(action alert.Action, machine *alert.Machine, notice *a
 func (f *feature) finish(action alert.Action, event alert.Event, err error) {
 	f.wake = f.Clock()
 	f.machines[action.Name].Finish(f.wake, err == nil)
-	if f.Problems.Clear(alertTopic + action.Name); err == nil {
+	f.Problems.Clear(alertTopic + action.Name)
+	if err == nil {
 		return
 	}
 	f.Journal.Log(journal.AlertFailed, "alert", action.Name, "event", event, "error", err.Error())
@@ -147,7 +154,8 @@ func (f *feature) save() {
 	if err != nil || bytes.Equal(text, f.saved) {
 		return
 	}
-	if f.saved = text; f.unsaved.Swap(&text) != nil {
+	f.saved = text
+	if f.unsaved.Swap(&text) != nil {
 		return
 	}
 	f.Tasks.Go(func(ctx context.Context) {

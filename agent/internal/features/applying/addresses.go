@@ -52,7 +52,9 @@ func (r *run) probeAddresses(ctx context.Context) ([]levels.ConfigStep, error) {
 	if len(request.Addresses) == 0 {
 		return nil, nil
 	}
-	node, answer, err := r.addressProber(), addressProbeResponse{}, errors.New("no eligible node is reachable")
+	node := r.addressProber()
+	answer := addressProbeResponse{}
+	err := errors.New("no eligible node is reachable")
 	if node != "" {
 		answer, err = r.calls.probeAddresses.Call(ctx, node, request)
 	}
@@ -79,7 +81,8 @@ func (r *run) addressProber() levels.NodeID {
 func judgeAddressProbes(node levels.NodeID, answer addressProbeResponse, force bool) (steps []levels.ConfigStep, _ error) {
 	var refusals []error
 	for _, result := range answer.Results {
-		output, ip := probeCause(result), levels.ConfigStepKind(peer.Clean(result.Name))
+		output := probeCause(result)
+		ip := levels.ConfigStepKind(peer.Clean(result.Name))
 		inUse := fmt.Sprintf("%s cannot take %s: %s", node, ip, output)
 		switch {
 		case result.State == levels.CheckPassing:

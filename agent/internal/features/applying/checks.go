@@ -89,7 +89,8 @@ func (r *run) tryChecks(ctx context.Context) (spared []levels.ConfigStep, _ erro
 	}
 	var answers []trialResponse
 	for _, result := range r.calls.tryChecks.All(ctx, r.members, request) {
-		answer, err := result.Answer, result.Err
+		answer := result.Answer
+		err := result.Err
 		for i := 0; err != nil && i < len(request.Names); i++ {
 			answer.Checks = append(answer.Checks, levels.CheckView{Name: request.Names[i], State: levels.CheckUnknown, Output: err.Error()})
 		}
@@ -124,7 +125,8 @@ func judgeTrial(checks []string, groups map[string]string, nodes []levels.NodeID
 				passing = append(passing, nodes[i])
 			case levels.CheckFailing:
 				text := agreed.FailedTrialPrefix(name, nodes[i]) + peer.Clean(check.Output)
-				if lines = append(lines, warningStep(agreed.StepFailedTrial(groups[name]), text, nodes[i])); !answer.HasFault && !force {
+				lines = append(lines, warningStep(agreed.StepFailedTrial(groups[name]), text, nodes[i]))
+				if !answer.HasFault && !force {
 					refusals = append(refusals, errors.New(text))
 				}
 			case levels.CheckIdle, levels.CheckUnknown:
@@ -173,7 +175,8 @@ func (f *Feature) runTrial(ctx context.Context, _ levels.NodeID, asked trialRequ
 			return answer, err
 		}
 		for _, order := range planned.orders {
-			order.ID, answer.HasFault = uint64(len(request.Orders)), answer.HasFault || planned.hasFault
+			order.ID = uint64(len(request.Orders))
+			answer.HasFault = answer.HasFault || planned.hasFault
 			request.Orders = append(request.Orders, order)
 		}
 	}
@@ -205,7 +208,8 @@ func (f *Feature) runOrders(ctx context.Context, request checkwire.Request, obse
 		hasAnswered = true
 		for _, result := range results {
 			if result.ID < uint64(len(checks)) && result.State != levels.CheckUnknown && isOpen(checks[result.ID]) {
-				checks[result.ID].State, checks[result.ID].Output = result.State, result.Output
+				checks[result.ID].State = result.State
+				checks[result.ID].Output = result.Output
 				observe(result)
 			}
 		}
@@ -217,7 +221,8 @@ func (f *Feature) runOrders(ctx context.Context, request checkwire.Request, obse
 	for isRetry := false; ; isRetry = true {
 		conn, err := checker.Connect(ctx, f.ports.Dial, f.Units)
 		if err == nil {
-			if err = session.Run(ctx, conn, request); ctx.Err() != nil {
+			err = session.Run(ctx, conn, request)
+			if ctx.Err() != nil {
 				return checks, nil
 			} else if !hasAnswered && !isRetry {
 				continue
@@ -237,7 +242,9 @@ func trialOrders(units *unitwork.Units, next *config.Config, named []string, cha
 			mustRun = changes[i].IsWanted && changes[i].IsActive
 		}
 		if mustRun && slices.Contains(named, check.Name) {
-			check.Fall, check.Interval, check.StartPeriod = min(check.Fall, maxTrialFall), min(check.Interval, maxTrialInterval), 0
+			check.Fall = min(check.Fall, maxTrialFall)
+			check.Interval = min(check.Interval, maxTrialInterval)
+			check.StartPeriod = 0
 			orders = append(orders, checkwire.Order{Check: check, IsMember: isMember, IsTrial: true})
 		}
 	}

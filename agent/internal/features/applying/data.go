@@ -36,7 +36,8 @@ func (f *Feature) checkData(ctx context.Context, group configchange.Group, effec
 	if f.ports.DialObserver == nil || !next.Levels.Eligible || !next.CanFailOver() {
 		return nil
 	}
-	sets, attached := agreed.InSyncSets{}, map[levels.Target][]string{}
+	sets := agreed.InSyncSets{}
+	attached := map[levels.Target][]string{}
 	if status := configchange.StatusOf(f.Host, next); status != nil {
 		for _, view := range status.Replication {
 			sets[view.Component] = agreed.InSyncSet{}

@@ -61,7 +61,8 @@ func (r *run) findingSteps() []levels.ConfigStep {
 	nodesOf := map[serviceunit.Finding][]levels.NodeID{}
 	for i, answer := range r.checks {
 		for _, finding := range answer.Findings {
-			found, nodesOf[finding] = lists.AppendNew(found, finding), append(nodesOf[finding], r.members[i])
+			found = lists.AppendNew(found, finding)
+			nodesOf[finding] = append(nodesOf[finding], r.members[i])
 		}
 	}
 	slices.SortStableFunc(found, func(a, b serviceunit.Finding) int { return cmp.Compare(a.Subject, b.Subject) })

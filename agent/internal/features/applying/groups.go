@@ -70,7 +70,8 @@ func (r *run) checkGroupData(ctx context.Context) error {
 		return nil
 	}
 	for _, m := range r.Family.Members() {
-		state, err := agreed.State{}, core.ErrJustStarted
+		state := agreed.State{}
+		err := core.ErrJustStarted
 		if m.Status() != nil {
 			state, err = m.Host.Register.ReadUnderMaster(ctx)
 		}

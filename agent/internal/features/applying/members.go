@@ -71,7 +71,8 @@ func (f *Feature) handleCheck(ctx context.Context, from levels.NodeID, request c
 		}
 		answer.Services = append(answer.Services, effects...)
 	}
-	answer.Warnings, answer.Findings = serviceWarnings(f.Config(), &p.Next), f.newFindings(ctx, &p.Next)
+	answer.Warnings = serviceWarnings(f.Config(), &p.Next)
+	answer.Findings = f.newFindings(ctx, &p.Next)
 	answer.Findings = append(answer.Findings, f.newStopRisks(ctx, &p.Next)...)
 	answer.Names = f.findNames(ctx, new(p.Next.Merged()))
 
@@ -104,7 +105,8 @@ func (r *run) joinEqual(refusals []peer.Result[checkResponse]) (errs []error) {
 		return peer.Reason(refusal.Err)
 	}
 	for len(refusals) > 0 {
-		first, others := refusals[0], []levels.NodeID(nil)
+		first := refusals[0]
+		others := []levels.NodeID(nil)
 		refusals = slices.DeleteFunc(refusals[1:], func(other peer.Result[checkResponse]) bool {
 			if reasonOf(other) == reasonOf(first) {
 				others = append(others, other.Node)

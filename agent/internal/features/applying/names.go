@@ -73,7 +73,8 @@ func judgeNames(nodes []levels.NodeID, answers []namesAnswer, force bool) (steps
 			steps = append(steps, warningSteps(text+advice.VerifyAfterApply)...)
 		}
 		for _, missing := range answer.Missing {
-			found, nodesOf[missing] = lists.AppendNew(found, missing), append(nodesOf[missing], nodes[i])
+			found = lists.AppendNew(found, missing)
+			nodesOf[missing] = append(nodesOf[missing], nodes[i])
 		}
 	}
 	var refusals []error

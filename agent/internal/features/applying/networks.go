@@ -48,7 +48,8 @@ func (r *run) checkNetworks() error {
 
 // sharesOnlySilentNetworks reports whether a configuration lists both nodes, and all their common networks are silent now.
 func sharesOnlySilentNetworks(c *config.Config, from, to *levels.NodeView) bool {
-	senders, receivers := addressesOf(c, from.Node), addressesOf(c, to.Node)
+	senders := addressesOf(c, from.Node)
+	receivers := addressesOf(c, to.Node)
 	for i := range min(len(senders), len(receivers)) {
 		isSilent := slices.ContainsFunc(to.Networks, func(n levels.NetworkView) bool {
 			return n.Address == receivers[i] && slices.Contains(n.Silent, from.Node) &&

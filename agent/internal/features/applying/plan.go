@@ -35,9 +35,11 @@ func (r *run) plan() []levels.ConfigStep {
 	}
 	warnings := r.disruptions()
 	serviceSteps, serviceNotices, stopsService := r.serviceLines()
-	step, restart := ": check the file, put it in force, and keep services and roles", "the agent restarts once; no service stops"
+	step := ": check the file, put it in force, and keep services and roles"
+	restart := "the agent restarts once; no service stops"
 	if len(warnings) > 0 || stopsService {
-		step, restart = ": check the file and put it in force", "the agent restarts once"
+		step = ": check the file and put it in force"
+		restart = "the agent restarts once"
 	}
 	lines := []string{problems.Names(r.members) + step}
 	if len(r.away) > 0 {
@@ -149,7 +151,8 @@ func (r *run) replacedEdits() (steps []levels.ConfigStep) {
 // serviceWarnings describes the services that stop when a node loads the next configuration.
 func serviceWarnings(now, next *config.Config) []string {
 	var warnings []string
-	now, next = new(now.Merged()), new(next.Merged())
+	now = new(now.Merged())
+	next = new(next.Merged())
 	addresses := configchange.CompareAddresses(now, next)
 	for _, address := range addresses.Removed {
 		warnings = append(warnings, fmt.Sprintf("address %s is removed from the %s: its connections end",

@@ -153,7 +153,8 @@ func (r *run) perform(ctx context.Context) (result outcome, err error) {
 		return result, err
 	}
 	r.now = r.installer.AgreedConfig(ctx, &r.state)
-	result.Base, result.generation = r.state.Configuration.Generation, r.state.Configuration.Generation
+	result.Base = r.state.Configuration.Generation
+	result.generation = r.state.Configuration.Generation
 	if r.asked.Base != nil {
 		if err := r.state.CheckBase(*r.asked.Base); err != nil {
 			return result, err
@@ -181,7 +182,8 @@ func (r *run) perform(ctx context.Context) (result outcome, err error) {
 		return result, err
 	}
 	probed, err := r.probeAddresses(ctx)
-	if r.trial = slices.Concat(named, tried, probed); err != nil {
+	r.trial = slices.Concat(named, tried, probed)
+	if err != nil {
 		return result, err
 	}
 	if result.Steps = append(r.plan(), r.rotationSteps()...); r.asked.DryRun || len(result.Steps) == 0 {
@@ -256,7 +258,8 @@ func (r *run) write(ctx context.Context) (uint64, error) {
 	active := r.Config()
 	first := agreed.Replacement{Next: configchange.Adopted(active)}
 	change := agreed.Replacement{Next: configchange.DescribeFile(r.text, &r.next), Base: r.state.Configuration.Generation, Removed: r.removed}
-	change.Next.By, change.Next.Reason = fmt.Sprintf("%s on %s", peer.Clean(r.asked.By), r.Self()), peer.Clean(r.asked.Reason)
+	change.Next.By = fmt.Sprintf("%s on %s", peer.Clean(r.asked.By), r.Self())
+	change.Next.Reason = peer.Clean(r.asked.Reason)
 	change.Next.Changes = config.Changes(r.now, r.next)
 	for _, answer := range r.checks {
 		change.MinGeneration = max(change.MinGeneration, answer.Generation)
@@ -282,7 +285,8 @@ func (r *run) write(ctx context.Context) (uint64, error) {
 			_ = state.Replace(first) // so that a rollback finds the text before the first apply
 		}
 
-		state.Released, state.Dormant = r.released(), configchange.DormantAfter(state, &r.next, r.cluster.Election.Record.Voters)
+		state.Released = r.released()
+		state.Dormant = configchange.DormantAfter(state, &r.next, r.cluster.Election.Record.Voters)
 		state.Removed = slices.DeleteFunc(state.Removed, func(node levels.NodeID) bool { return node == r.next.Witness.Name })
 		state.OweRotation(r.lockedOut())
 

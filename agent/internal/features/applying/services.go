@@ -72,7 +72,8 @@ func (f *Feature) checkServices(ctx context.Context, group configchange.Group) (
 // checkNeeds refuses a change after which a service would run although it needs a stopped one. systemd would stop it too, and later start
 // it alone. Two units that need each other are exempt, because neither could be stopped first.
 func (f *Feature) checkNeeds(ctx context.Context, now, next *config.Config) error {
-	services, changed := next.NodeServices(), configchange.ChangedServices(now, next)
+	services := next.NodeServices()
+	changed := configchange.ChangedServices(now, next)
 	stopped := slices.DeleteFunc(slices.Clone(services), func(s config.Service) bool { return !s.Stopped })
 	if len(changed) == 0 || len(stopped) == 0 {
 		return nil
@@ -132,7 +133,8 @@ func obstacle(c *configchange.Service, next *config.Config) string {
 func effectOf(c *configchange.Service, status *levels.Status) serviceEffect {
 	effect := serviceEffect{Unit: c.Name, StartsAtBoot: c.IsEnabled && len(c.Listed) == 0 && !c.IsStopped}
 	if effect.StartsAtBoot && c.IsGenerated {
-		effect.StartsAtBoot, effect.Warnings = false, []string{"it starts at the next boot whatever the role; to prevent that, " +
+		effect.StartsAtBoot = false
+		effect.Warnings = []string{"it starts at the next boot whatever the role; to prevent that, " +
 			"remove WantedBy= from its Quadlet file, or for an init script run: systemctl disable " + shell.Quote(c.Unit)}
 	}
 	switch {
@@ -195,7 +197,8 @@ func (p *servicePlan) add(node levels.NodeID, effect serviceEffect) {
 func (r *run) serviceLines() (steps, warnings []levels.ConfigStep, isDisruptive bool) {
 	next := r.next.Merged().Services
 	for _, p := range r.servicePlans() {
-		stopping, isRemoved := p.nodesOf[serviceStops], len(config.ServicesOf(next, p.unit)) == 0
+		stopping := p.nodesOf[serviceStops]
+		isRemoved := len(config.ServicesOf(next, p.unit)) == 0
 		isDisruptive = isDisruptive || len(stopping) > 0
 		kind := levels.ConfigStepOther
 		if len(p.nodesOf[serviceKeepsRunning]) > 0 {

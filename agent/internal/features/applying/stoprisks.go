@@ -35,7 +35,9 @@ func (f *Feature) newStopRisks(ctx context.Context, next *config.Config) (added 
 }
 
 func describeRisk(c *config.Config, risk serviceunit.StopRisk) string {
-	cause, need, choice := "it works outside its unit", advice.StopNeedsOperator, "set exclusive_disk = true"
+	cause := "it works outside its unit"
+	need := advice.StopNeedsOperator
+	choice := "set exclusive_disk = true"
 	switch {
 	case risk.IsDisk && risk.IsCertain:
 		cause = "its disk may be shared"

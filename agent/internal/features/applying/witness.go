@@ -17,7 +17,8 @@ func (r *run) checkWitness() error {
 	if err := r.checkWitnessForGroups(); err != nil {
 		return err
 	}
-	next, active := r.next.Witness, r.Config().Witness
+	next := r.next.Witness
+	active := r.Config().Witness
 	isNode := func(name levels.NodeID) bool { return r.cluster.Find(name).Node != "" && !r.cluster.Find(name).Witness }
 	switch {
 	case active.Name != "" && slices.Contains(r.added, active.Name):

@@ -118,7 +118,8 @@ type guardState struct {
 
 // applyPrerequisites records what a resync has found, and repairs what is missing.
 func (p *activationPart) applyPrerequisites(found *resync.Query, guard guardState) {
-	c, now := p.Config(), p.Clock()
+	c := p.Config()
+	now := p.Clock()
 	if found.IsStopping || found.Marker != activeconfig.Marker(c) { // a new configuration causes another resync
 		return
 	}
@@ -126,7 +127,8 @@ func (p *activationPart) applyPrerequisites(found *resync.Query, guard guardStat
 	if !p.isStaged && !p.Tasks.IsRunning(callGenerate) && p.units.observe(now, found.HasMarker && p.previous == nil) {
 		p.generateUnits()
 	}
-	if p.Facts.HasCurrentUnits = p.units.isMet; p.units.isMet {
+	p.Facts.HasCurrentUnits = p.units.isMet
+	if p.units.isMet {
 		p.Problems.Clear(callGenerate)
 	}
 	p.Resync.Within(p.units.interval())
@@ -168,7 +170,8 @@ func (p *activationPart) startGuard() {
 
 // stage saves the configuration of a reload for cssc-generator, cssc-address and cssc-resource.
 func (p *activationPart) stage(next config.Config) error {
-	p.isStaged, p.Facts.StopsServices = true, len(configchange.ChangedServices(p.Config(), &next)) > 0
+	p.isStaged = true
+	p.Facts.StopsServices = len(configchange.ChangedServices(p.Config(), &next)) > 0
 	p.savePrevious(p.Config())
 
 	return p.ports.Store.SaveConfig(next)
@@ -177,7 +180,8 @@ func (p *activationPart) stage(next config.Config) error {
 // withdrawStaged withdraws a staged configuration that has not become active, unless the agent restarts to load it. The next
 // resync then restores the units.
 func (p *activationPart) withdrawStaged() {
-	if p.Facts.StopsServices = false; !p.isStaged || p.Restart.IsForReload() {
+	p.Facts.StopsServices = false
+	if !p.isStaged || p.Restart.IsForReload() {
 		return
 	}
 	p.isStaged = false

@@ -31,7 +31,8 @@ func (f *Feature) stopAddresses(ctx context.Context, c *configchange.Addresses) 
 	}
 	for _, address := range c.Restarted {
 		if _, isActive := active[address.Unit()]; isActive {
-			stops, starts = append(stops, address.Unit()), append(starts, address)
+			stops = append(stops, address.Unit())
+			starts = append(starts, address)
 		}
 	}
 

@@ -39,8 +39,10 @@ func (p *adoptionPart) deadline() levels.Instant {
 }
 
 func (p *adoptionPart) follow(now levels.Instant) {
-	p.isDue, p.isUnsettled = false, false
-	c, state := p.Config(), p.Register.Committed()
+	p.isDue = false
+	p.isUnsettled = false
+	c := p.Config()
+	state := p.Register.Committed()
 	if p.settledAt == 0 {
 		p.settledAt = now.Add(max(minSettleTime, 3*c.Mastership.Lease))
 	}
@@ -67,7 +69,8 @@ func (p *adoptionPart) restore(c *config.Config, state *agreed.State) func(conte
 	}
 	change := agreed.Replacement{Next: configchange.DescribeFile(configchange.SharedFile(c), c), Base: state.Configuration.Generation}
 	change.MinGeneration = p.files.generation()
-	change.Next.By, change.Next.Reason = string(p.Self()), fmt.Sprintf("a takeover had missed generation %d", change.MinGeneration)
+	change.Next.By = string(p.Self())
+	change.Next.Reason = fmt.Sprintf("a takeover had missed generation %d", change.MinGeneration)
 
 	return func(ctx context.Context) {
 		change.Next.Changes = config.Changes(p.AgreedConfig(ctx, state), configchange.WithoutUnlisted(*c))
@@ -109,7 +112,8 @@ func (p *adoptionPart) propose(now levels.Instant, c *config.Config, state *agre
 		switch {
 		case node.Node == c.Levels.Node:
 		case node.Alive || p.Roster.IsHeard(node.Node):
-			others, loaded.Others = append(others, node.Node), append(loaded.Others, node.FileDigest)
+			others = append(others, node.Node)
+			loaded.Others = append(loaded.Others, node.FileDigest)
 		case now < p.settledAt: // a restarted master of two has its lease before it has heard anybody
 			p.isUnsettled = true
 
@@ -152,7 +156,8 @@ func (f *Feature) adopt(ctx context.Context, c *config.Config, state *agreed.Sta
 			return levels.ErrTryAgain
 		}
 		owners := ownership.Change{Earlier: next.Released, Now: next.Configuration.Owners, Next: c.Owners(), HasGroups: len(c.Groups) > 0}
-		next.Released, next.Dormant = owners.Released(), configchange.DormantAfter(next, c, voters)
+		next.Released = owners.Released()
+		next.Dormant = configchange.DormantAfter(next, c, voters)
 		_ = next.SetAvailable(c.IsAvailable()) // the text is active already, and an in-sync set prevents every takeover by a probe
 
 		return next.Replace(change)

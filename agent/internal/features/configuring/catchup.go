@@ -73,14 +73,17 @@ func (p *catchUpPart) follow(now levels.Instant) {
 	seen := p.Election.Machine.Summary()
 	nodes := p.unreachedNodes(&seen)
 	if !slices.Equal(nodes, p.nodes) {
-		p.nodes, p.delay, p.at = nodes, minCatchUpDelay, now.Add(minCatchUpDelay)
+		p.nodes = nodes
+		p.delay = minCatchUpDelay
+		p.at = now.Add(minCatchUpDelay)
 	}
 	if now < p.deadline() {
 		return
 	}
 	p.delay = min(2*p.delay, maxCatchUpDelay)
 	p.at = now.Add(p.delay * time.Duration(1+len(nodes)/peer.MaxConcurrentCalls))
-	own, addresses := p.announcement(), p.addresses(nodes)
+	own := p.announcement()
+	addresses := p.addresses(nodes)
 	p.Tasks.Call(tasks.Call{Name: callCatchUp, Timeout: time.Minute}, func(ctx context.Context) error {
 		async.MapParallel(addresses, peer.MaxConcurrentCalls, func(address string) error { // the next round repeats what fails
 			_, err := p.calls.announce.CallAt(ctx, c.Security.Keyring, address, own)
@@ -173,7 +176,8 @@ func (f *Feature) handleFile(ctx context.Context, from levels.NodeID, request pe
 		switch text, isKnown := f.files.installedText(); {
 		case request.Joining:
 			answer.Compat = compatTexts(c)
-			if answer.File = []byte(configchange.SharedFile(c)); f.files.installed.Digest != f.files.loadedDigest() {
+			answer.File = []byte(configchange.SharedFile(c))
+			if f.files.installed.Digest != f.files.loadedDigest() {
 				answer.Generation = 0
 			}
 		case isKnown && answer.Cluster == request.Cluster && answer.Generation > request.Generation:

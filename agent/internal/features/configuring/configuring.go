@@ -66,8 +66,12 @@ type calls struct {
 // New adds the feature.
 func New(h *host.Host, ports Ports) *Feature {
 	f := &Feature{Host: h, ports: ports, installing: make(chan struct{}, 1), reloading: make(chan struct{}, 1)}
-	f.files.Feature, f.activation.Feature, f.memberSync.Feature, f.released.Feature = f, f, f, f
-	f.catchUp.Feature, f.rollout.Feature = f, f
+	f.files.Feature = f
+	f.activation.Feature = f
+	f.memberSync.Feature = f
+	f.released.Feature = f
+	f.catchUp.Feature = f
+	f.rollout.Feature = f
 	f.adoption = adoptionPart{Feature: f, writer: h.Register.NewKeeper("adoption of the configuration", register.RetryInterval)}
 	f.registerMethods()
 	h.Add(host.Hooks{
@@ -166,7 +170,8 @@ func (f *Feature) joinResync(query *resync.Query) host.Resync {
 		}
 	}, Apply: func() {
 		f.Problems.ApplyDigest(digest, f.Config())
-		if f.Problems.ApplyKeptEdits(keptEdits); query.Err == nil {
+		f.Problems.ApplyKeptEdits(keptEdits)
+		if query.Err == nil {
 			f.activation.applyPrerequisites(query, guard)
 			f.memberSync.noteMembers(query)
 			f.files.noteUnits(query.Marker)

@@ -43,7 +43,8 @@ func refuseMoveAtRestart(before, next *config.Config, vote *election.State) erro
 
 // revertMove begins to replace such an edit. It returns the next value of host.Agreed.Owners.
 func (p *filePart) revertMove() map[string]string {
-	state, loaded := p.Register.Stored(), p.loadedDigest()
+	state := p.Register.Stored()
+	loaded := p.loadedDigest()
 	if loaded == state.Configuration.Digest || loaded == p.installed.Digest || loaded == p.current.Digest {
 		return nil
 	}
@@ -54,7 +55,8 @@ func (p *filePart) revertMove() map[string]string {
 	// The installed text is known to be committed, so this needs no master.
 	last, isKept := lists.Find(state.Configurations(), func(c agreed.Configuration) bool { return c.Digest == p.installed.Digest })
 	if isKept {
-		p.fetched, p.installed = &installation{Configuration: last, cluster: p.Election.Machine.State().Cluster}, store.AppliedState{}
+		p.fetched = &installation{Configuration: last, cluster: p.Election.Machine.State().Cluster}
+		p.installed = store.AppliedState{}
 	}
 
 	return owners

@@ -78,7 +78,8 @@ type filePart struct {
 // loadedDigest identifies the text of the active configuration. It is empty if the agent has no files.
 func (p *filePart) loadedDigest() string {
 	if c := p.Config(); c != p.digestOf && p.ports.Files != nil {
-		p.digest, p.digestOf = config.SharedDigest(c.Main), c
+		p.digest = config.SharedDigest(c.Main)
+		p.digestOf = c
 	}
 
 	return p.digest
@@ -95,7 +96,8 @@ func (p *filePart) generation() uint64 {
 
 // node collects the facts from which package install decides.
 func (p *filePart) node() install.Node {
-	active, stored := p.Config(), p.Register.Stored()
+	active := p.Config()
+	stored := p.Register.Stored()
 	node := install.Node{
 		Name: active.Levels.Node, HasFiles: p.ports.Files != nil, IsAlone: active.ClusterOfOne(),
 		Generation: p.generation(), Installed: p.installed.Digest, Loaded: p.loadedDigest(),
@@ -201,13 +203,19 @@ func (p *filePart) follow(now levels.Instant) {
 	p.protectRole(&p.Register.Stored().Configuration)
 	c := p.target()
 	if c == nil {
-		p.err, p.fetched = nil, nil
+		p.err = nil
+		p.fetched = nil
 	}
 	if c == nil || !p.mayBegin() {
 		return
 	}
 	if next := (store.AppliedState{Generation: c.Generation, Cluster: p.cluster, Digest: c.Digest}); next != p.current {
-		p.current, p.since, p.err, p.retryAt, p.retryDelay, p.isDeferred = next, now, nil, now, minInstallDelay, false
+		p.current = next
+		p.since = now
+		p.err = nil
+		p.retryAt = now
+		p.retryDelay = minInstallDelay
+		p.isDeferred = false
 	}
 	switch {
 	case now < p.retryAt && (p.err == nil || p.triedWith == p.Config()) && (!p.isDeferred || !isHeld):
@@ -215,7 +223,8 @@ func (p *filePart) follow(now levels.Instant) {
 		p.retryAt = now.Add(commitInterval)
 	default:
 		work := p.newInstallation(*c, p.cluster)
-		work.isForbidden, work.master = p.isForbidden(c), p.Election.Master()
+		work.isForbidden = p.isForbidden(c)
+		work.master = p.Election.Master()
 		work.mayHaveMaster = work.master == "" && now < p.since.Add(p.Config().Mastership.Lease)
 		p.begin(work)
 	}
@@ -263,7 +272,8 @@ func (p *filePart) begin(work *installation) {
 
 // noteInstalled records that a configuration is active.
 func (p *filePart) noteInstalled(work *installation) {
-	p.installed, p.err = work.record(), nil
+	p.installed = work.record()
+	p.err = nil
 	p.Journal.Log(journal.ConfigApplied, "generation", work.Generation, "by", work.By, "reason", work.Reason,
 		"changes", strings.Join(work.Changes, "; "))
 	p.Journal.Note(eventlog.OfConfiguration(work.Generation, work.By, work.Reason, work.Changes))
@@ -271,11 +281,15 @@ func (p *filePart) noteInstalled(work *installation) {
 }
 
 func (p *filePart) end(work *installation, err error) {
-	p.isRunning, p.triedWith, p.isDeferred = false, p.Config(), errors.Is(err, errDeferred)
+	p.isRunning = false
+	p.triedWith = p.Config()
+	p.isDeferred = errors.Is(err, errDeferred)
 	if p.installed == work.record() {
 		p.Disk.NoteWrite(topicInstalled, err, p.saveAgain)
 	} else if !errors.Is(err, errRestarting) {
-		p.err, p.retryAt, p.retryDelay = err, p.Clock().Add(p.retryDelay), min(2*p.retryDelay, maxInstallDelay)
+		p.err = err
+		p.retryAt = p.Clock().Add(p.retryDelay)
+		p.retryDelay = min(2*p.retryDelay, maxInstallDelay)
 	}
 	if p.isDeferred {
 		p.err = nil

@@ -18,7 +18,8 @@ import (
 func (p *filePart) gossip(state *levels.GossipState) { state.FileDigest = p.loadedDigest() }
 
 func (p *filePart) describe(report *host.Report) {
-	report.Generation, report.NeedReload = p.generation(), report.Found.Has(problems.Reload) || p.isOutstanding()
+	report.Generation = p.generation()
+	report.NeedReload = report.Found.Has(problems.Reload) || p.isOutstanding()
 	p.report(report.Found)
 	p.reportUnknownVoters(report.Found)
 }

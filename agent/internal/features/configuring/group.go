@@ -54,10 +54,13 @@ func (f *Feature) publishAgreed(levels.Instant) {
 	}
 	next := host.Agreed{Owners: f.files.revertMove(), IsDisputed: c.Generation == 0 && f.isDisputed()}
 	if state := f.Register.Committed(); state != nil {
-		next.Removed, next.KeysVersion = state.Former, state.Keys.Version
+		next.Removed = state.Former
+		next.KeysVersion = state.Keys.Version
 	}
 	if f.files.isBehind(c) && c.Digest != f.files.loadedDigest() {
-		next.Generation, next.Hashes, next.MovesNodes = c.Generation, c.Groups, f.files.movesNodes(c)
+		next.Generation = c.Generation
+		next.Hashes = c.Groups
+		next.MovesNodes = f.files.movesNodes(c)
 	}
 	if !reflect.DeepEqual(f.Family.Agreed.Swap(&next), &next) {
 		f.Family.WakeGroups()
@@ -88,22 +91,30 @@ func (p *groupPart) follow(now levels.Instant) {
 	if p.isBehind() || state.Generation != 0 && state.Hashes[p.Group] != p.Config().Hash {
 		p.holdUntil = cmp.Or(p.holdUntil, now.Add(groupHoldTimeout))
 	} else {
-		p.holdUntil, p.err = 0, nil
+		p.holdUntil = 0
+		p.err = nil
 	}
 	p.isHeld = now < p.holdUntil
-	if p.Facts.AwaitsConfiguration = p.isHeld || p.files.awaitsUnits; p.Election.HasLease() {
+	p.Facts.AwaitsConfiguration = p.isHeld || p.files.awaitsUnits
+	if p.Election.HasLease() {
 		p.followAsMaster(state)
 	}
 	if now >= p.writer.Deadline(p.hasStaleProof()) {
 		p.writer.Write(func(state *agreed.State) error { return state.SetAvailable(false) })
 	}
 	if wanted, _ := p.Wanted(); p.mayReload() && (now >= p.retryAt || wanted.Digest != p.tried) {
-		p.isRunning, p.tried, p.err = true, wanted.Digest, nil
+		p.isRunning = true
+		p.tried = wanted.Digest
+		p.err = nil
 		p.rollout.begin()
 		p.Tasks.Run(p.Units.ReloadTimeout(), func(ctx context.Context) tasks.Result {
 			_, err := p.reload(ctx)
 
-			return func() { p.isRunning, p.err, p.retryAt = false, err, p.Clock().Add(maxInstallDelay) }
+			return func() {
+				p.isRunning = false
+				p.err = err
+				p.retryAt = p.Clock().Add(maxInstallDelay)
+			}
 		})
 	}
 }
@@ -171,7 +182,8 @@ func (f *Feature) withGroups(ctx context.Context, answer rolloutResponse) rollou
 			own = rolloutResponse{State: levels.RolloutFailed, Detail: m.Err.Error()}
 		}
 		if own.State != levels.RolloutActive {
-			answer.State, answer.Detail = own.State, "group "+m.Name+": "+own.Detail
+			answer.State = own.State
+			answer.Detail = "group " + m.Name + ": " + own.Detail
 		}
 	}
 

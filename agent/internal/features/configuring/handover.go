@@ -53,12 +53,14 @@ func hasRole(c *config.Config, unit string, role levels.Role) bool {
 
 // askOthers reports whether the sync must wait for other nodes. Their answers then request it, or set the time of the next attempt.
 func (m *memberSyncPart) askOthers() bool {
-	c, role := m.Config(), m.View.Role
+	c := m.Config()
+	role := m.View.Role
 	own := lists.Filter(config.ChangedServices(nil, c.Services), func(unit string) bool { return hasRole(c, unit, role) })
 	if len(own) == 0 || c.ClusterOfOne() || !m.Levels.HasNewMembers() {
 		return false
 	}
-	cluster, generation := m.Roster.Cluster(), m.files.generation()
+	cluster := m.Roster.Cluster()
+	generation := m.files.generation()
 	m.isAsking = true
 	m.Tasks.Run(resync.Timeout, func(ctx context.Context) tasks.Result {
 		found, err := m.findUnstopped(ctx, c, cluster, generation, own)
@@ -75,7 +77,8 @@ func (m *memberSyncPart) askOthers() bool {
 				m.requestSync()
 			default:
 				found.since = cmp.Or(m.awaitedStop.since, m.Clock())
-				m.awaitedStop, m.at = found, m.Clock().Add(askInterval)
+				m.awaitedStop = found
+				m.at = m.Clock().Add(askInterval)
 			}
 		}
 	})

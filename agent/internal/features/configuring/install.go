@@ -123,7 +123,8 @@ func (p *preparedFile) replaces() bool {
 
 // prepare checks all that an installation needs, and changes nothing.
 func (f *Feature) prepare(ctx context.Context, work *installation) (p preparedFile, err error) {
-	c, files := f.Config(), f.ports.Files
+	c := f.Config()
+	files := f.ports.Files
 	if files == nil {
 		return p, errNoFiles
 	}
@@ -171,7 +172,8 @@ func (f *Feature) Preview(ctx context.Context, shared string) (preview configcha
 	c := agreed.Configuration{Text: shared, Digest: config.SharedDigest(shared)}
 	var work *installation
 	if err := f.Tasks.Do(ctx, func() {
-		work, preview.Generation = f.files.newInstallation(c, f.files.cluster), f.files.generation()
+		work = f.files.newInstallation(c, f.files.cluster)
+		preview.Generation = f.files.generation()
 	}); err != nil {
 		return configchange.Preview{}, err
 	}
@@ -179,7 +181,10 @@ func (f *Feature) Preview(ctx context.Context, shared string) (preview configcha
 	if err != nil {
 		return configchange.Preview{}, err
 	}
-	if preview.Next, preview.IsActive, preview.GroupLags = p.next, p.isActive, f.hasLaggingGroup(); p.step == agreed.FileKeepEdit {
+	preview.Next = p.next
+	preview.IsActive = p.isActive
+	preview.GroupLags = f.hasLaggingGroup()
+	if p.step == agreed.FileKeepEdit {
 		preview.Edit = config.SharedDigest(p.onDisk)
 	}
 
@@ -265,9 +270,13 @@ func (f *Feature) replaceFile(work *installation, p *preparedFile) error {
 
 // keepCopy saves a text that no other node has.
 func (f *Feature) keepCopy(work *installation, text string) error {
-	keep, message, generation := f.ports.Files.KeepEdit, journal.ConfigEditSaved, work.Generation
+	keep := f.ports.Files.KeepEdit
+	message := journal.ConfigEditSaved
+	generation := work.Generation
 	if work.lost != 0 {
-		keep, message, generation = f.ports.Files.KeepLost, journal.ConfigChangeLost, work.lost
+		keep = f.ports.Files.KeepLost
+		message = journal.ConfigChangeLost
+		generation = work.lost
 	}
 	path, err := keep(text)
 	if err == nil && path != "" {

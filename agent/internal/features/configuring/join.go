@@ -23,7 +23,8 @@ import (
 
 // Join is agent.Agent.Join.
 func (f *Feature) Join(ctx context.Context, request levels.JoinRequest) (steps []string, err error) {
-	c, status := f.Config(), f.Status()
+	c := f.Config()
+	status := f.Status()
 	if c == nil || status == nil {
 		return nil, fmt.Errorf("join: %w", core.ErrJustStarted)
 	}

@@ -40,7 +40,8 @@ func (m *memberSyncPart) follow(now levels.Instant) {
 	}
 	m.isCaughtUp = m.isCaughtUp && !m.Levels.AwaitsMaster() // that shutdown may fail, and its stopped units are then new
 	if !m.Startup.MustResume() && !m.isCaughtUp && m.View.Run == nil && !m.View.Syncing {
-		m.isCaughtUp, m.isWanted = true, m.isWanted || m.Levels.HasNewMembers()
+		m.isCaughtUp = true
+		m.isWanted = m.isWanted || m.Levels.HasNewMembers()
 	}
 	if now >= m.deadline() && !m.askOthers() {
 		m.requestSync()
@@ -48,8 +49,11 @@ func (m *memberSyncPart) follow(now levels.Instant) {
 }
 
 func (m *memberSyncPart) requestSync() {
-	m.isWanted, m.awaitedStop = false, awaitedStop{}
+	m.isWanted = false
+	m.awaitedStop = awaitedStop{}
 	m.PushThen(machine.SyncRequested{NewOnly: true}, func(err error) {
-		m.isWanted, m.isCaughtUp, m.at = err != nil, false, m.Clock().Add(resync.BusyInterval)
+		m.isWanted = err != nil
+		m.isCaughtUp = false
+		m.at = m.Clock().Add(resync.BusyInterval)
 	})
 }

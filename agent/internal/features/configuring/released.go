@@ -48,7 +48,8 @@ func (p *releasePart) follow(levels.Instant) {
 }
 
 func (p *releasePart) joinResync(query *resync.Query) host.Resync {
-	stopped, members := p.stopped, p.Units.Members
+	stopped := p.stopped
+	members := p.Units.Members
 
 	return host.Resync{Apply: func() {
 		if query.Err != nil {

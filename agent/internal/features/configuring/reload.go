@@ -32,7 +32,8 @@ func (f *Feature) Reload(ctx context.Context) error {
 		elsewhere := ownership.Possible(f.Register.Stored())
 		f.Tasks.Run(f.Units.ReloadTimeout(), func(ctx context.Context) tasks.Result {
 			next, _ := f.ports.Load() // reload reports the error
-			restarts, err := false, cmp.Or(f.checkOwners(&next), refuseEditedMove(elsewhere, &next))
+			restarts := false
+			err := cmp.Or(f.checkOwners(&next), refuseEditedMove(elsewhere, &next))
 			if err == nil {
 				restarts, err = f.reload(ctx)
 			}

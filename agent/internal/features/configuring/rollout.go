@@ -100,7 +100,8 @@ func (f *Feature) Rollout(ctx context.Context, generation uint64) ([]levels.Node
 	var listed, expected []levels.NodeID
 	var cluster *roster.Cluster
 	if err := f.Tasks.Do(ctx, func() {
-		listed, expected = listedNodes(f.Config(), f.Register.Committed()), f.rollout.expectedNodes()
+		listed = listedNodes(f.Config(), f.Register.Committed())
+		expected = f.rollout.expectedNodes()
 		cluster = f.Roster.Cluster()
 	}); err != nil {
 		return nil, fmt.Errorf("%w: %w", levels.ErrTryAgain, err) // the configuration may restart the agent
@@ -109,7 +110,8 @@ func (f *Feature) Rollout(ctx context.Context, generation uint64) ([]levels.Node
 	return async.MapParallel(listed, peer.MaxConcurrentCalls, func(node levels.NodeID) levels.NodeRollout {
 		answer := f.askRollout(ctx, cluster.Find(node), rolloutRequest{generation})
 		if answer.State == levels.RolloutAway && slices.Contains(expected, node) {
-			answer.State, answer.Detail = levels.RolloutPending, "it does not answer yet"
+			answer.State = levels.RolloutPending
+			answer.Detail = "it does not answer yet"
 		}
 
 		return levels.NodeRollout{Node: node, State: answer.State, Generation: answer.Generation, Detail: peer.Clean(answer.Detail)}
@@ -167,7 +169,9 @@ type rolloutPart struct {
 
 // begin records what the node has before an installation.
 func (p *rolloutPart) begin() {
-	p.before, p.members, p.failure = p.Config(), resync.MemberUnits(p.Units.Members), ""
+	p.before = p.Config()
+	p.members = resync.MemberUnits(p.Units.Members)
+	p.failure = ""
 }
 
 func (p *rolloutPart) expectedNodes() []levels.NodeID {
@@ -179,7 +183,10 @@ func (p *rolloutPart) expectedNodes() []levels.NodeID {
 }
 
 // fail records a failure of the last installation that no unit shows.
-func (p *rolloutPart) fail(text string) { p.failure, p.failedAt = text, p.Clock() }
+func (p *rolloutPart) fail(text string) {
+	p.failure = text
+	p.failedAt = p.Clock()
+}
 
 // noteFailures records the failed units that the last installation has added or restarted.
 func (p *rolloutPart) noteFailures(now levels.Instant) {
@@ -197,7 +204,8 @@ func (p *rolloutPart) noteFailures(now levels.Instant) {
 		}
 	}
 	if len(failures) > 0 {
-		p.failure, p.failedAt = strings.Join(failures, "; "), now
+		p.failure = strings.Join(failures, "; ")
+		p.failedAt = now
 	}
 }
 
@@ -210,7 +218,8 @@ func (p *rolloutPart) awaitsSync() bool {
 
 // describe says how far this node is with a generation.
 func (p *rolloutPart) describe(generation uint64, hasQueuedEvents bool) rolloutResponse {
-	files, now := p.files, p.Clock()
+	files := p.files
+	now := p.Clock()
 	p.noteFailures(now)
 	answer := rolloutResponse{
 		State: levels.RolloutPending, Generation: files.generation(), Digest: files.loadedDigest(),
@@ -218,13 +227,15 @@ func (p *rolloutPart) describe(generation uint64, hasQueuedEvents bool) rolloutR
 	}
 	switch {
 	case answer.Generation < generation && files.err != nil && files.current.Generation >= generation:
-		answer.State, answer.Detail = levels.RolloutFailed, files.failure()
+		answer.State = levels.RolloutFailed
+		answer.Detail = files.failure()
 	case p.Restart.IsPlanned() || !p.Startup.AcceptsRequests:
 		answer.Detail = "its agent restarts"
 	case answer.Generation < generation || files.awaitsUnits:
 		answer.Detail = "it loads the file"
 	case p.failure != "" && now.Sub(p.failedAt) < failureInterval:
-		answer.State, answer.Detail = levels.RolloutFailed, p.failure
+		answer.State = levels.RolloutFailed
+		answer.Detail = p.failure
 	case p.memberSync.awaitedStop.unit != "":
 		answer.Detail = p.memberSync.awaitedStop.String()
 	case hasQueuedEvents || p.awaitsSync() || p.memberSync.isAsking || p.memberSync.deadline() != timers.Never:
@@ -243,6 +254,7 @@ func (p *rolloutPart) describe(generation uint64, hasQueuedEvents bool) rolloutR
 func (f *Feature) Expect(ctx context.Context, digest string, nodes []levels.NodeID) error {
 	return f.Tasks.Do(ctx, func() {
 		f.files.ownDigest = digest
-		f.rollout.expected, f.rollout.expectedAt = nodes, f.Clock()
+		f.rollout.expected = nodes
+		f.rollout.expectedAt = f.Clock()
 	})
 }

@@ -57,7 +57,8 @@ func New(h *host.Host, saved port.Store) *Feature {
 
 // noteStart finds out how the last boot has ended, before anything is added to the file.
 func (f *Feature) noteStart() {
-	at, isSameBoot := time.Now(), f.Startup.IsRestored
+	at := time.Now()
+	isSameBoot := f.Startup.IsRestored
 	f.isWriting = true
 	f.Tasks.Go(func(ctx context.Context) {
 		documents, _ := f.store.LogDocuments() // a reader gets the error
@@ -71,7 +72,8 @@ func (f *Feature) noteStart() {
 			later := f.unwritten
 			f.unwritten = nil
 			f.add(entry)
-			f.unwritten, f.isWriting = append(f.unwritten, later...), false
+			f.unwritten = append(f.unwritten, later...)
+			f.isWriting = false
 			f.write()
 		})
 	})
@@ -112,7 +114,8 @@ func (f *Feature) isAdopted(generation uint64) bool {
 }
 
 func (f *Feature) add(entry levels.LogEntry) {
-	entry.Text, entry.SeenBy = plaintext.Shorten(entry.Text, maxText, plaintext.Ellipsis), []levels.NodeID{f.Self()}
+	entry.Text = plaintext.Shorten(entry.Text, maxText, plaintext.Ellipsis)
+	entry.SeenBy = []levels.NodeID{f.Self()}
 	if !f.limiter.Admit(f.Clock(), &entry) {
 		return
 	}
@@ -131,7 +134,8 @@ func (f *Feature) write() {
 	f.Tasks.Go(func(ctx context.Context) {
 		err := f.store.AppendLog(documents)
 		f.Tasks.Send(ctx, func() {
-			if f.isWriting = false; err == nil {
+			f.isWriting = false
+			if err == nil {
 				f.unwritten = slices.DeleteFunc(f.unwritten, func(document string) bool { return slices.Contains(documents, document) })
 				f.write()
 			}

@@ -40,7 +40,9 @@ func (p *attemptPart) follow(now levels.Instant) {
 		if p.cancel != nil {
 			p.cancel()
 		}
-		if p.attempt, p.cancel = next, nil; next.OnlyIfOff {
+		p.attempt = next
+		p.cancel = nil
+		if next.OnlyIfOff {
 			p.askFirst(next)
 		} else if next.ID != 0 {
 			p.begin(next)
@@ -49,7 +51,8 @@ func (p *attemptPart) follow(now levels.Instant) {
 	if now < p.deadline() {
 		return
 	}
-	switch p.checkAt = now.Add(time.Second); {
+	p.checkAt = now.Add(time.Second)
+	switch {
 	case now >= p.doubtedUntil:
 		p.doubted = ""
 	case !p.Roster.IsHeard(p.doubted) && !p.isKnownToRun(p.doubted):
@@ -84,7 +87,9 @@ func (p *attemptPart) askFirst(attempt election.Attempt) {
 func (p *attemptPart) begin(attempt election.Attempt) {
 	node := levels.NodeID(attempt.Node)
 	stop := p.PowerOff(node, attempt.Cause, func(err error) {
-		p.cancel, p.lastErr, p.doubted = nil, err, ""
+		p.cancel = nil
+		p.lastErr = err
+		p.doubted = ""
 		_ = p.Election.Step(election.AttemptEnded{Attempt: attempt, IsConfirmed: err == nil})
 		if err == nil {
 			p.fence.restorePower(node, "it is retired")
@@ -100,7 +105,9 @@ func (p *attemptPart) begin(attempt election.Attempt) {
 
 func (p *attemptPart) doubt(node levels.NodeID) {
 	now := p.Clock()
-	p.doubted, p.checkAt, p.doubtedUntil = node, now.Add(lateOffDelay), now.Add(lateOffTime)
+	p.doubted = node
+	p.checkAt = now.Add(lateOffDelay)
+	p.doubtedUntil = now.Add(lateOffTime)
 }
 
 // noteEvent leaves a node off that an operator has declared to be so.

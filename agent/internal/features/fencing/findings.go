@@ -33,7 +33,8 @@ type findingSharing struct {
 // planSharing makes the findings due for all nodes that may use a device.
 func (p *fencePart) planSharing() {
 	c := p.Config()
-	p.sharing.pending, p.sharing.at = nil, p.Clock()
+	p.sharing.pending = nil
+	p.sharing.at = p.Clock()
 	if len(p.log.Findings) > 0 && len(c.Fences) > 0 {
 		p.sharing.pending = core.NodeNames(c.Nodes, func(node config.Node) bool { return node.Eligible && node.Name != c.Levels.Node })
 	}
@@ -44,7 +45,8 @@ func (p *fencePart) sharingDeadline() levels.Instant {
 }
 
 func (p *fencePart) share() {
-	nodes, request := p.sharing.pending, findingsRequest{Findings: maps.Clone(p.log.Findings)}
+	nodes := p.sharing.pending
+	request := findingsRequest{Findings: maps.Clone(p.log.Findings)}
 	p.sharing = findingSharing{isSending: true, at: p.Clock().Add(findingsInterval)}
 	p.Tasks.Go(func(ctx context.Context) {
 		results := p.findings.All(ctx, nodes, request)
@@ -71,7 +73,8 @@ func (f *Feature) handleFenceFindings(ctx context.Context, _ levels.NodeID, requ
 
 // mergeFindings takes the findings about the configured methods.
 func (p *fencePart) mergeFindings(findings map[string]fence.Finding) {
-	c, isChanged := p.Config(), false
+	c := p.Config()
+	isChanged := false
 	for _, node := range c.Nodes {
 		for _, method := range p.log.Methods(c, node.Name) {
 			finding := findings[method.Key()]

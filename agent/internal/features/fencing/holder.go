@@ -75,7 +75,8 @@ func (p *holderPart) isInUse() bool { return p.isConfigured() || p.Register.Stor
 // hold keeps an elected node from starting; a plan for another term or setting frees nothing. It also counts a mount that is left to a
 // shutdown as a service. Otherwise the release would be a false proof, and the guard would disarm the watchdog.
 func (p *holderPart) hold() mastership.Hold {
-	s, hold := &p.situation, mastership.Hold{Yields: mastership.YieldsIfUnable, Problem: p.peerProblem()}
+	s := &p.situation
+	hold := mastership.Hold{Yields: mastership.YieldsIfUnable, Problem: p.peerProblem()}
 	isCurrent := levels.Term(s.Self.Term) == p.Role.Decision().Term && (s.IsRequired == p.isConfigured() || p.oldNodes() != nil)
 	if p.isInUse() && (!isCurrent || !p.plan.MayStart) || p.risks.isOutdated() {
 		hold.Blocks |= mastership.Start
@@ -122,7 +123,8 @@ func (p *holderPart) follow(now levels.Instant) {
 	if p.situation.Self.Term == 0 && (!p.Election.HasLease() || !p.isInUse()) {
 		return
 	}
-	before, term := p.plan, p.situation.Self.Term
+	before := p.plan
+	term := p.situation.Self.Term
 	p.step()
 	for _, proven := range p.plan.Proven {
 		p.Journal.Log(journal.HolderStopped, "node", proven.Node, "proof", proven.Proof, "term", p.situation.Self.Term)
@@ -148,11 +150,15 @@ func (p *holderPart) reportSuspects() {
 }
 
 func (p *holderPart) step() {
-	c, e := p.Config(), p.Election.Machine
-	term, stored := e.Lease().Term, p.Register.Stored().Holder
+	c := p.Config()
+	e := p.Election.Machine
+	term := e.Lease().Term
+	stored := p.Register.Stored().Holder
 	if term != p.situation.Self.Term {
-		p.askAt, p.answeredAt = map[route]levels.Instant{}, map[election.NodeID]levels.Instant{}
-		p.attempts.lastErr, p.pendingSince = nil, 0
+		p.askAt = map[route]levels.Instant{}
+		p.answeredAt = map[election.NodeID]levels.Instant{}
+		p.attempts.lastErr = nil
+		p.pendingSince = 0
 	}
 	_, p.obstacle = e.Read()
 	p.situation = holder.Situation{
@@ -194,12 +200,16 @@ func (p *holderPart) write() {
 
 // schedule asks the nodes that are due, and sets the time of the next step.
 func (p *holderPart) schedule(now levels.Instant) {
-	s, next := &p.situation, timers.Never
+	s := &p.situation
+	next := timers.Never
 	isPending := s.Self.Term != 0 && (!p.plan.MayStart || p.plan.MustWrite)
 	if !isPending {
 		p.pendingSince = 0
-	} else if next = now.Add(holderAskInterval); p.pendingSince == 0 {
-		p.pendingSince = now
+	} else {
+		next = now.Add(holderAskInterval)
+		if p.pendingSince == 0 {
+			p.pendingSince = now
+		}
 	}
 	if isOverdue := isPending && now.Sub(p.pendingSince) >= holderReportDelay; isOverdue != p.isOverdue {
 		p.isOverdue = isOverdue
@@ -234,17 +244,21 @@ func (p *holderPart) routesTo(node levels.NodeID, voters []election.Voter) []rou
 }
 
 func (p *holderPart) ask(wait holder.Wait, way route) {
-	term, askAt, answeredAt := p.situation.Self.Term, p.askAt, p.answeredAt
+	term := p.situation.Self.Term
+	askAt := p.askAt
+	answeredAt := p.answeredAt
 	askAt[way] = timers.Never
 
 	p.Tasks.Run(holderAskTimeout, func(ctx context.Context) tasks.Result {
 		answer, err := p.askOn(ctx, way)
 
 		return func() {
-			if askAt[way] = p.Clock().Add(holderAskInterval); err != nil {
+			askAt[way] = p.Clock().Add(holderAskInterval)
+			if err != nil {
 				return
 			}
-			if answeredAt[wait.Node] = p.Clock(); p.proofs.NoteAnswer(term, wait, answer) {
+			answeredAt[wait.Node] = p.Clock()
+			if p.proofs.NoteAnswer(term, wait, answer) {
 				_ = p.Election.Step(election.SuspectStopped{Suspect: wait.Suspect})
 			}
 		}

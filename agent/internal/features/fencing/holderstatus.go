@@ -154,7 +154,8 @@ func (p *holderPart) peerProblem() levels.Problem {
 
 func (p *holderPart) describe(report *host.Report) {
 	p.report(report.Found)
-	if p.complete(report.Status); !p.isHeldTooLong() {
+	p.complete(report.Status)
+	if !p.isHeldTooLong() {
 		return
 	}
 	text := string(report.Node) + " " + p.peerProblem().Text
@@ -178,6 +179,10 @@ func (p *holderPart) complete(status *levels.Status) {
 		WaitsFor:     waitNodes(p.plan.Waits),
 	}
 	if decision := p.Role.Decision(); p.isHeldTooLong() && decision.Role == levels.RoleMaster {
-		status.Master, status.Vice, status.Term, status.MasterReady, status.Headless = decision.Master, decision.Vice, decision.Term, false, false
+		status.Master = decision.Master
+		status.Vice = decision.Vice
+		status.Term = decision.Term
+		status.MasterReady = false
+		status.Headless = false
 	}
 }

@@ -56,7 +56,8 @@ func (t *fenceTarget) hasFailure() bool {
 func (p *fencePart) deadline() levels.Instant { return min(p.checkDeadline(), p.sharingDeadline()) }
 
 func (p *fencePart) checkDeadline() levels.Instant {
-	next, checks := timers.Never, 0
+	next := timers.Never
+	checks := 0
 	for _, target := range p.monitor.targets {
 		if target.stop != nil {
 			checks++
@@ -89,7 +90,8 @@ func (p *fencePart) follow(now levels.Instant) {
 // configure makes the checks due for the devices that are new, have changed or have failed. A node that takes no role fences none.
 func (p *fencePart) configure(c *config.Config, now levels.Instant) {
 	previous := p.monitor.targets
-	p.monitor.config, p.monitor.targets = c, nil
+	p.monitor.config = c
+	p.monitor.targets = nil
 	for _, node := range c.Nodes {
 		entries := slices.Concat(c.FenceMethods(node.Name)...)
 		if len(entries) == 0 || node.Name == c.Levels.Node || !c.Levels.Eligible {
@@ -203,11 +205,15 @@ func (p *fencePart) report() {
 			for _, entry := range method.Devices {
 				device, isKnown := target.results[entry.Name()]
 				if method.Miswired != "" {
-					device.State, device.Error = levels.FenceMiswired, method.Miswired
+					device.State = levels.FenceMiswired
+					device.Error = method.Miswired
 				} else if !isKnown {
 					device.State = levels.FenceUnknown
 				}
-				device.Name, device.Node, device.Agent, device.Method = entry.Name(), entry.Node, entry.Agent, entry.Method
+				device.Name = entry.Name()
+				device.Node = entry.Node
+				device.Agent = entry.Agent
+				device.Method = entry.Method
 				device.IsChecking = target.checkAt <= p.Clock()
 				p.monitor.devices = append(p.monitor.devices, device)
 				p.reportDevice(device)
@@ -253,7 +259,8 @@ func (p *fencePart) hold() mastership.Hold {
 func (p *fencePart) describe(report *host.Report) {
 	report.FenceDevices = p.monitor.devices
 	for i := range report.Nodes {
-		node, name := &report.Nodes[i], string(report.Nodes[i].Node)
+		node := &report.Nodes[i]
+		name := string(report.Nodes[i].Node)
 		if !node.Self && node.Alive && node.TroubleKind == levels.ProblemFenceDevice {
 			report.Found.Put("fence devices of "+name, problems.Of(advice.PeerFenceDevice, name, node.Trouble).WithNode(node.Node))
 		}

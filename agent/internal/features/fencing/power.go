@@ -69,9 +69,11 @@ func (p *fencePart) powerOff(node levels.NodeID, cause string, done func(error))
 			p.finish(attempt, levels.FenceCanceled, errors.New("the node is switched off again"))
 		}
 	}
-	methods, isPaused := p.log.Methods(p.Config(), node), p.Election.Machine.IsPaused()
+	methods := p.log.Methods(p.Config(), node)
+	isPaused := p.Election.Machine.IsPaused()
 	attempt := p.begin(node, levels.FenceActionOff, cause, func(ctx context.Context, driver fence.Driver) error {
-		failAt, err := time.Now().Add(minFailedAttemptTime), ErrPaused
+		failAt := time.Now().Add(minFailedAttemptTime)
+		err := ErrPaused
 		if !isPaused {
 			err = driver.Off(ctx, methods)
 		}
@@ -81,7 +83,8 @@ func (p *fencePart) powerOff(node levels.NodeID, cause string, done func(error))
 
 		return err
 	})
-	attempt.done, attempt.endsInPause = done, !isPaused
+	attempt.done = done
+	attempt.endsInPause = !isPaused
 
 	return func() {
 		attempt.done = nil
@@ -134,7 +137,8 @@ func (p *fencePart) begin(
 		p.noteStep(node, step)
 	})
 	p.Tasks.Go(func(context.Context) {
-		outcome, err := levels.FenceConfirmed, run(ctx, driver)
+		outcome := levels.FenceConfirmed
+		err := run(ctx, driver)
 		if err != nil {
 			outcome = levels.FenceUnconfirmed
 		}
@@ -171,11 +175,14 @@ func (p *fencePart) finish(attempt *fenceAttempt, outcome levels.FenceOutcome, e
 	}
 	delete(p.running, attempt)
 	attempt.stop()
-	record, message := attempt.record, journal.FenceFinished
-	record.Outcome, record.TookUSec = outcome, p.Clock().Sub(attempt.start).Microseconds()
+	record := attempt.record
+	message := journal.FenceFinished
+	record.Outcome = outcome
+	record.TookUSec = p.Clock().Sub(attempt.start).Microseconds()
 	fields := []any{"target", record.Target, "action", record.Action, "outcome", outcome}
 	if err != nil {
-		record.Error, fields = peer.Clean(err.Error()), append(fields, "error", err.Error())
+		record.Error = peer.Clean(err.Error())
+		fields = append(fields, "error", err.Error())
 	}
 	if outcome == levels.FenceUnconfirmed {
 		message = journal.FenceFailed
@@ -208,7 +215,8 @@ func (p *fencePart) cancelInPause() {
 // forgetLeftOff notices that a node that may have been only suspended answers again.
 func (p *fencePart) forgetLeftOff() {
 	wasDown := p.down
-	if p.down = nil; len(p.log.LeftOff) == 0 {
+	p.down = nil
+	if len(p.log.LeftOff) == 0 {
 		return
 	}
 	cluster := p.Roster.Cluster()
@@ -243,7 +251,8 @@ func (p *fencePart) restore() {
 		p.Journal.Log(journal.StateDamaged, "file", "fencing.json", "error", err.Error())
 	}
 	wasTesting := p.log.UnderTest != ""
-	if p.log.Recover(p.Self(), isSameBoot); wasTesting {
+	p.log.Recover(p.Self(), isSameBoot)
+	if wasTesting {
 		p.save()
 	}
 }

@@ -65,7 +65,8 @@ func (f *Feature) handleHistory(ctx context.Context, _ levels.NodeID, request pe
 	size := 0
 	for _, attempt := range attempts {
 		document, encodeErr := json.Marshal(attempt)
-		if size += len(document) + 1; encodeErr != nil || size > peer.ResponseLimit-peer.TextLimit {
+		size += len(document) + 1
+		if encodeErr != nil || size > peer.ResponseLimit-peer.TextLimit {
 			return answer, encodeErr
 		}
 		answer.Attempts = append(answer.Attempts, document)
@@ -100,7 +101,8 @@ func (f *Feature) Fence(ctx context.Context, request levels.FenceRequest) (uint6
 	started, err := tasks.Query(ctx, f.Tasks, func(reply chan<- result) {
 		nodes := f.Roster.Cluster().Shown()
 		if i := slices.IndexFunc(nodes, func(n levels.NodeView) bool { return n.Node == target.Node }); i >= 0 {
-			nodes[i].Qualified, nodes[i].Role = target.Qualified, target.Role
+			nodes[i].Qualified = target.Qualified
+			nodes[i].Role = target.Role
 		}
 		id, err := f.fence.serve(request, nodes)
 		reply <- result{id, err}
@@ -210,7 +212,8 @@ func (f *Feature) testWiring(ctx context.Context, driver fence.Driver, methods [
 }
 
 func (f *Feature) testMethod(ctx context.Context, driver fence.Driver, method fence.Method) error {
-	c, target := f.Config(), method.Devices[0].Node
+	c := f.Config()
+	target := method.Devices[0].Node
 	bystanders := core.NodeNames(c.Nodes, func(node config.Node) bool { return node.Name != target && node.Name != c.Levels.Node })
 	unmark := func() { _ = f.Tasks.Enter(ctx, func() { f.fence.setUnderTest("") }) }
 	defer unmark()

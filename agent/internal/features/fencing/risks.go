@@ -57,7 +57,8 @@ func (p *riskPart) joinResync(query *resync.Query) host.Resync {
 
 		return host.Resync{}
 	}
-	last, next := p.last, inspection{config: p.Config(), role: p.View.Role}
+	last := p.last
+	next := inspection{config: p.Config(), role: p.View.Role}
 
 	return host.Resync{
 		After: func(ctx context.Context) {

@@ -86,9 +86,11 @@ func (w *watchdogPart) send(request watchdog.Request, then func(timeout time.Dur
 
 func (w *watchdogPart) report(request watchdog.Request, state watchdog.State, err error) {
 	now := w.Clock()
-	switch w.checkAt = now.Add(watchdogCheckInterval); {
+	w.checkAt = now.Add(watchdogCheckInterval)
+	switch {
 	case request.Device == "" && state.Device == "": // also if the guard is gone
-		w.checkAt, err = 0, nil
+		w.checkAt = 0
+		err = nil
 	case err != nil:
 		w.checkAt = now.Add(watchdogRetryDelay)
 	}
@@ -121,7 +123,8 @@ func (w *watchdogPart) follow(now levels.Instant) {
 		request.Term = uint64(w.Election.Machine.Lease().Term)
 	}
 	if request.Term == 0 && w.sent.Term != 0 { // at the end of a lease, guard and systemd have more urgent work
-		w.sent.Term, w.checkAt = 0, now.Add(watchdogRetryDelay)
+		w.sent.Term = 0
+		w.checkAt = now.Add(watchdogRetryDelay)
 	}
 	if w.outstanding == 0 && (request != w.sent || w.checkAt != 0 && now >= w.checkAt) {
 		w.send(request, func(time.Duration, error) {})
@@ -155,7 +158,8 @@ func (w *watchdogPart) forgetResets() {
 	if !w.hasResets {
 		return
 	}
-	w.hasResets, w.stableAt = false, 0
+	w.hasResets = false
+	w.stableAt = 0
 	w.Tasks.Call(tasks.Call{Name: callWatchdogBudget, Kind: levels.ProblemStateUnwritable, Timeout: guardTimeout},
 		func(context.Context) error { return w.ports.Watchdog.ClearBudget() })
 }

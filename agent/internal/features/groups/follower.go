@@ -55,8 +55,10 @@ type follower struct {
 func (p *follower) wanted() grouping.Machine {
 	m := *p.Family.Machine.Load()
 	_, isListed := p.Wanted()
-	if m.HasDropped = !isListed; p.Facts.HasTakenOver {
-		m.IsOutcast, m.IsReplaced = false, false
+	m.HasDropped = !isListed
+	if p.Facts.HasTakenOver {
+		m.IsOutcast = false
+		m.IsReplaced = false
 	}
 
 	return m
@@ -93,7 +95,8 @@ func (p *follower) deadline() levels.Instant {
 func (p *follower) listen(now levels.Instant) {
 	switch {
 	case p.Facts.HasTakenOver:
-		p.listenUntil, p.Facts.HasTakenOver = 0, p.Family.Machine.Load().IsOutcast
+		p.listenUntil = 0
+		p.Facts.HasTakenOver = p.Family.Machine.Load().IsOutcast
 	case p.machine.IsOutcast, p.listenUntil != 0 && p.Facts.AwaitsConfiguration:
 		p.listenUntil = timers.Never
 	case p.Election.Master() != "", now >= p.listenUntil:
@@ -105,7 +108,11 @@ func (p *follower) listen(now levels.Instant) {
 
 func (p *follower) follow(now levels.Instant) {
 	if next := p.wanted(); next != p.machine {
-		p.machine, p.retryAt, p.failure, p.stopFailure, p.ofAll = next, now, nil, "", 0
+		p.machine = next
+		p.retryAt = now
+		p.failure = nil
+		p.stopFailure = ""
+		p.ofAll = 0
 		if namesAll(next.Shutdown) && !next.IsOfAll {
 			p.retryAt = now.Add(gossipDelay)
 		}
@@ -123,19 +130,22 @@ func (p *follower) follow(now levels.Instant) {
 		p.Family.Cluster.Wake()
 	}
 	request := grouping.Next(p.machine, instance)
-	if p.isDue = request.Kind != levels.OperationUnknown && p.Startup.AcceptsRequests; now >= p.askAt() {
+	p.isDue = request.Kind != levels.OperationUnknown && p.Startup.AcceptsRequests
+	if now >= p.askAt() {
 		p.ask(request)
 	}
 }
 
 func (p *follower) ask(request machine.OperationRequested) {
-	p.isAsking, p.stopsAlone = true, request.Kind == levels.OperationShutdown && !p.machine.IsOfAll
+	p.isAsking = true
+	p.stopsAlone = request.Kind == levels.OperationShutdown && !p.machine.IsOfAll
 	asked := p.machine
 	p.Tasks.Run(failureDelay, func(ctx context.Context) tasks.Result {
 		id, _, err := p.Operations.StartOn(ctx, "", request)
 
 		return func() {
-			if p.isAsking = false; asked != p.machine {
+			p.isAsking = false
+			if asked != p.machine {
 				return
 			}
 			p.retryAt = max(p.retryAt, p.Clock().Add(refusalDelay))
@@ -158,7 +168,8 @@ func (p *follower) followAll(now levels.Instant) {
 	case exists && core.IsRunning(op):
 		p.retryAt = now.Add(refusalDelay)
 	case op.Result == levels.ResultFailed:
-		p.ofAll, p.broken = 0, ""
+		p.ofAll = 0
+		p.broken = ""
 		p.noteFailure(now, &op)
 	}
 }
@@ -178,7 +189,9 @@ func (p *follower) noteResult(now levels.Instant, action machine.Action) {
 }
 
 func (p *follower) noteFailure(now levels.Instant, op *levels.OperationView) {
-	p.failure, p.retryAt, p.stopsAlone = fmt.Errorf("%v: %s", op.Kind, op.Error), now.Add(failureDelay), false
+	p.failure = fmt.Errorf("%v: %s", op.Kind, op.Error)
+	p.retryAt = now.Add(failureDelay)
+	p.stopsAlone = false
 	if op.Kind != levels.OperationStart && op.Kind != levels.OperationQualify {
 		p.stopFailure = cmp.Or(p.broken, op.Error)
 	}

@@ -59,12 +59,19 @@ func running(h *host.Host) machine.OperationRequested {
 	request := machine.OperationRequested{Kind: levels.OperationShutdown, Mode: levels.ModeNoboot, By: grouping.ByMachine}
 	saved := h.Levels.Save()
 	if op := saved.Operation; op != nil {
-		request.Mode, request.Reason, request.Force, request.CallbacksOnly = op.Mode, op.Reason, op.Forced, op.CallbacksOnly
-		if request.KeepVoting = op.KeepVoting || op.AwaitsStandbys; op.BySystem && op.Mode != levels.ModeNoboot {
+		request.Mode = op.Mode
+		request.Reason = op.Reason
+		request.Force = op.Forced
+		request.CallbacksOnly = op.CallbacksOnly
+		request.KeepVoting = op.KeepVoting || op.AwaitsStandbys
+		if op.BySystem && op.Mode != levels.ModeNoboot {
 			request.By = grouping.ByLogind
 		}
 	} else if leave := saved.Leave; leave != nil {
-		request.Mode, request.Reason, request.KeepVoting, request.Force = leave.Mode, leave.Reason, leave.KeepVoting, true
+		request.Mode = leave.Mode
+		request.Reason = leave.Reason
+		request.KeepVoting = leave.KeepVoting
+		request.Force = true
 	}
 
 	return request
@@ -80,24 +87,29 @@ func (p *machinePart) publishHealth() {
 	var next machine.ChecksObserved
 	entries := p.Config().OfNode
 	checks := lists.Map(entries.Checks, func(check config.HealthCheck) string { return check.Name })
-	if next.NodeHealth, next.Checks = p.Levels.NodeHealth(entries.Units, checks); !reflect.DeepEqual(p.Family.Health.Swap(&next), &next) {
+	next.NodeHealth, next.Checks = p.Levels.NodeHealth(entries.Units, checks)
+	if !reflect.DeepEqual(p.Family.Health.Swap(&next), &next) {
 		p.Family.WakeGroups()
 	}
 }
 
 func (p *machinePart) publish() {
 	p.publishHealth()
-	operation, verdict, durable := running(p.Host), p.Facts.Absence, p.Disk.Durable()
+	operation := running(p.Host)
+	verdict := p.Facts.Absence
+	durable := p.Disk.Durable()
 	entry := p.Register.Stored().Locks[p.Self()]
 	isForgotten := entry.IsLocked && entry.Overrides(agreed.LocalLock{IsLocked: !p.View.Qualified, Seen: durable.LockVersion})
 	if p.stall.IsLasting && !operation.Force && !operation.KeepVoting && !namesAll(operation) { // the groups may use the node meanwhile
-		operation, isForgotten = machine.OperationRequested{}, isForgotten && operation.Kind != levels.OperationDisqualify
+		isForgotten = isForgotten && operation.Kind != levels.OperationDisqualify
+		operation = machine.OperationRequested{}
 	}
 	next := grouping.Machine{
 		IsLocked:  !p.View.Qualified || isForgotten && operation.Kind != levels.OperationQualify || operation.Kind == levels.OperationDisqualify,
 		IsOutcast: verdict.IsLikely, IsReplaced: verdict.IsCertain, MayBeReplaced: verdict.IsOpen,
 	}
-	next.AllStop, next.EndsSystem = p.MasterStopsAll(), operation.Kind == levels.OperationShutdown && operation.Mode != levels.ModeNoboot
+	next.AllStop = p.MasterStopsAll()
+	next.EndsSystem = operation.Kind == levels.OperationShutdown && operation.Mode != levels.ModeNoboot
 	if operation.Kind == levels.OperationShutdown && !p.Levels.AwaitsMaster() { // the clients may need the masters of the groups too
 		next.Shutdown = operation
 		next.IsOfAll = !p.View.State.HasLeft() && (operation.KeepVoting || next.AllStop && namesAll(operation))
@@ -127,7 +139,8 @@ func (p *machinePart) follow(now levels.Instant) {
 
 // answer ends the open invocation when all groups have followed, or one has failed to. Only a disqualify can be undone.
 func (p *machinePart) answer(members []host.Member) {
-	whole, done := *p.Family.Machine.Load(), machine.CallbackDone{Tag: p.open, Client: Client, OK: true}
+	whole := *p.Family.Machine.Load()
+	done := machine.CallbackDone{Tag: p.open, Client: Client, OK: true}
 	mayFail := p.View.Run != nil && p.View.Run.Sequence == levels.Disqualify && slices.ContainsFunc(p.View.Operations, core.IsRunning)
 	for _, m := range members {
 		var instance *grouping.Instance

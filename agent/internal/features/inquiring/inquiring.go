@@ -48,7 +48,8 @@ type Feature struct {
 // New adds the feature.
 func New(h *host.Host, ports Ports) *Feature {
 	f := &Feature{Host: h, ports: ports}
-	f.admission.Feature, f.former = f, formerPart{Feature: f, askAt: map[string]levels.Instant{}}
+	f.admission.Feature = f
+	f.former = formerPart{Feature: f, askAt: map[string]levels.Instant{}}
 	f.voters = peer.Register(f.Peers, peer.Spec{Name: "voters", Access: peer.FormerMembers(), Timeout: questionTimeout}, f.handleVoters)
 	h.Add(host.Hooks{Follow: f.admission.follow, Deadline: f.admission.deadline, Describe: f.admission.describe})
 	h.Add(host.Hooks{Follow: f.former.follow, Deadline: f.former.deadline, Hold: f.former.hold, Describe: f.former.describe})

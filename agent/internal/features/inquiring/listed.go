@@ -54,8 +54,11 @@ func (p *admissionPart) deadline() levels.Instant {
 func (p *admissionPart) follow(now levels.Instant) {
 	silent := p.silentNodes()
 	if !slices.Equal(silent, p.silent) {
-		p.silent, p.delay, p.at = silent, minAdmissionDelay, now.Add(minAdmissionDelay)
-		if p.isAsking = false; len(silent) == 0 {
+		p.silent = silent
+		p.delay = minAdmissionDelay
+		p.at = now.Add(minAdmissionDelay)
+		p.isAsking = false
+		if len(silent) == 0 {
 			p.machine().SetUnlisted(false)
 		}
 		p.round++
@@ -65,14 +68,16 @@ func (p *admissionPart) follow(now levels.Instant) {
 		return
 	}
 	p.delay = min(2*p.delay, maxAdmissionDelay)
-	p.at, p.isAsking = now.Add(p.delay), true
+	p.at = now.Add(p.delay)
+	p.isAsking = true
 	round := p.round
 	p.Tasks.Run(2*questionTimeout, func(ctx context.Context) tasks.Result {
 		answers := async.MapParallel(silent, maxAdmissionQuestions, func(node config.Node) error { return p.ask(ctx, node) })
 
 		return func() {
 			if round == p.round {
-				if p.isAsking = false; slices.ContainsFunc(answers, isNotListed) {
+				p.isAsking = false
+				if slices.ContainsFunc(answers, isNotListed) {
 					p.machine().SetUnlisted(true)
 				}
 				p.setRejectedBy(rejecters(silent, answers))
@@ -97,7 +102,8 @@ func (p *admissionPart) ask(ctx context.Context, node config.Node) error {
 		event = told.rejection(node.Name)
 		event.IsUnknown = told.Known.Lacks(self.Address)
 	}
-	event.IsUnlisted, event.HasOtherKeys = isNotListed(err), hasOtherKeys
+	event.IsUnlisted = isNotListed(err)
+	event.HasOtherKeys = hasOtherKeys
 	p.Tasks.Send(ctx, func() { _ = p.Election.Step(event) })
 
 	return err

@@ -51,7 +51,8 @@ func (p *formerPart) hasFiles() bool { return p.ports.Files != nil && p.Group ==
 
 // stored returns the removed nodes of the cluster state.
 func (p *formerPart) stored() removedNodes {
-	vote, addresses := p.Election.Machine.State(), p.Register.Stored().FormerAddresses
+	vote := p.Election.Machine.State()
+	addresses := p.Register.Stored().FormerAddresses
 	if len(addresses) == 0 {
 		return removedNodes{}
 	}
@@ -64,7 +65,8 @@ func (p *formerPart) start() {
 	if p.hasFiles() {
 		_ = json.Unmarshal([]byte(p.ports.Files.RemovedNodes()), &p.remembered) // most clusters have none
 	}
-	saved, removed := p.Disk.Durable(), p.stored()
+	saved := p.Disk.Durable()
+	removed := p.stored()
 	if p.Startup.IsRestored && p.View.Master != "" && saved.TakenOverBy == "" {
 		return
 	}
@@ -108,14 +110,18 @@ func (p *formerPart) follow(now levels.Instant) {
 
 func (p *formerPart) saveHeir() {
 	if heir, term := p.heir(), levels.Term(p.machine().Marks().TakeoverTerm); heir != p.Disk.Durable().TakenOverBy {
-		p.Disk.ChangeDurable(func(s *store.DurableState) { s.TakenOverBy, s.TakeoverTerm = heir, term })
+		p.Disk.ChangeDurable(func(s *store.DurableState) {
+			s.TakenOverBy = heir
+			s.TakeoverTerm = term
+		})
 		p.Publisher.NoteChange(true)
 	}
 }
 
 // remember makes the copy follow the cluster state. It drops the copy only when no node of it is left to ask.
 func (p *formerPart) remember() {
-	next, last := p.stored(), p.remembered
+	next := p.stored()
+	last := p.remembered
 	isSame := next.Cluster == last.Cluster && next.Table == last.Table && maps.Equal(next.Addresses, last.Addresses)
 	if isSame || !p.hasFiles() || p.Tasks.IsRunning(callRemember) {
 		return
@@ -141,7 +147,8 @@ func (p *formerPart) ask(node, address string) {
 		record := absence.Record{Cluster: uint64(told.Cluster), Term: uint64(told.Term), Version: told.Version}
 
 		return func() {
-			if p.askAt[node] = p.Clock().Add(minAdmissionDelay); err == nil {
+			p.askAt[node] = p.Clock().Add(minAdmissionDelay)
+			if err == nil {
 				answer := absence.Answer{By: node, Record: record, IsVoter: told.IsVoter, HasOtherKeys: hasOtherKeys}
 				p.machine().HearRemoved(time.Duration(p.Clock()), answer)
 				p.saveHeir()
@@ -165,7 +172,8 @@ func (p *formerPart) hold() mastership.Hold {
 }
 
 func (p *formerPart) describe(report *host.Report) {
-	if report.TakenOverBy = p.heir(); p.heir() != "" {
+	report.TakenOverBy = p.heir()
+	if p.heir() != "" {
 		report.Found.Put("former node", problems.Of(advice.FormerNodeLeads, p.heir()))
 	}
 }
@@ -174,7 +182,8 @@ func (p *formerPart) describe(report *host.Report) {
 // the election.
 func (f *Feature) ConfirmFormerOff(ctx context.Context, request levels.FailoverRequest) (isHandled bool, _ error) {
 	err := f.Tasks.Try(ctx, func() error {
-		p, named := &f.former, lists.Map(strings.Split(string(request.Fenced), ","), strings.TrimSpace)
+		p := &f.former
+		named := lists.Map(strings.Split(string(request.Fenced), ","), strings.TrimSpace)
 		heir := p.heir()
 		isHandled = heir != "" && !p.Lists(heir)
 		switch {

@@ -104,7 +104,8 @@ func (t keyTask) restarted(at levels.Instant) keyTask { return keyTask{isRunning
 func (t keyTask) ended(now levels.Instant, isCurrent bool, err error) keyTask {
 	t.isRunning = false
 	if isCurrent {
-		t.isDone, t.delay = err == nil, min(max(2*t.delay, minKeyRetryDelay), maxKeyRetryDelay)
+		t.isDone = err == nil
+		t.delay = min(max(2*t.delay, minKeyRetryDelay), maxKeyRetryDelay)
 		t.at = now.Add(t.delay)
 	}
 
@@ -136,13 +137,16 @@ func (f *Feature) followKeys(now levels.Instant) {
 		f.Problems.Clear(topicKeys)
 	}
 	if !f.isActive() {
-		f.following, f.recording = f.following.restarted(now), f.recording.restarted(now)
+		f.following = f.following.restarted(now)
+		f.recording = f.recording.restarted(now)
 
 		return
 	}
 	keys := f.Register.Committed().Keys
 	if keys.Version != f.seen {
-		f.seen, f.following, f.recording = keys.Version, f.following.restarted(now), f.recording.restarted(now)
+		f.seen = keys.Version
+		f.following = f.following.restarted(now)
+		f.recording = f.recording.restarted(now)
 		if keys.IsChanging() {
 			f.recording.at = now.Add(keyCommandTimeout) // its command may still run
 		}

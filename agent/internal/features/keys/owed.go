@@ -34,7 +34,8 @@ func (f *Feature) unreachableNodes() []levels.NodeID {
 // followRotation reports an owed rotation on every node. The master performs it when every node answers, because a node that has
 // missed it could not return.
 func (f *Feature) followRotation(now levels.Instant) {
-	r, state := &f.rotating, f.Register.Committed()
+	r := &f.rotating
+	state := f.Register.Committed()
 	if !f.isActive() || len(state.OwedRotation.Nodes) == 0 {
 		*r = owedRotation{keyTask: r.restarted(now)}
 		f.Problems.Clear(topicRotation)
@@ -57,7 +58,8 @@ func (f *Feature) followRotation(now levels.Instant) {
 }
 
 func (f *Feature) startRotation(base agreed.Keys) {
-	r, keyring := &f.rotating, f.keyring()
+	r := &f.rotating
+	keyring := f.keyring()
 	r.isRunning = true
 	f.Tasks.Run(keyCommandTimeout, func(ctx context.Context) tasks.Result {
 		const by = "the removal of a node" // with a requester, security.remote_operations refuses before the first step
@@ -74,7 +76,8 @@ func (f *Feature) startRotation(base agreed.Keys) {
 		}
 
 		return func() {
-			r.keyTask, r.failure = r.ended(f.Clock(), true, err), err
+			r.keyTask = r.ended(f.Clock(), true, err)
+			r.failure = err
 			r.isDone = false // another node may have been removed meanwhile
 		}
 	})

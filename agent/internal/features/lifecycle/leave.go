@@ -47,12 +47,16 @@ func (f *Feature) endShutdown(action machine.LeaveCluster) {
 // begin makes a shutdown pending. It returns false if one is pending already, or the node is leaving.
 func (p *leavePart) begin(action machine.LeaveCluster) bool {
 	if p.pending != nil && (action.Mode == levels.ModeNoboot || action.IsUrgent) { // the shutdown was canceled, or forced
-		p.pending.Mode, p.pending.Reason, p.pending.IsUrgent = action.Mode, action.Reason, action.IsUrgent
+		p.pending.Mode = action.Mode
+		p.pending.Reason = action.Reason
+		p.pending.IsUrgent = action.IsUrgent
 	}
 	if p.pending != nil || p.Facts.IsLeaving && !action.IsUrgent {
 		return false
 	}
-	p.pending, p.votesFor, p.abandonAt = &action, p.Election.Master(), 0
+	p.pending = &action
+	p.votesFor = p.Election.Master()
+	p.abandonAt = 0
 	p.leaveAt = p.Clock().Add(p.Config().Shutdown.Timeout)
 	if !action.KeepVoting {
 		p.leaveAt = p.Clock().Add(leaveLeases * p.Config().Mastership.Lease)
@@ -90,12 +94,14 @@ func (p *leavePart) deadline() levels.Instant {
 // followMaster makes the shutdown an ordinary one if the shutdown of all nodes has failed. The master then goes on serving, and this
 // node would wait for it until shutdown.timeout.
 func (p *leavePart) followMaster() {
-	now, master := p.Clock(), p.GossipState(p.Election.Master())
+	now := p.Clock()
+	master := p.GossipState(p.Election.Master())
 	isServing := master.Alive && master.State == levels.StateUp && !p.MasterStopsAll()
 	if !p.pending.KeepVoting || !isServing {
 		p.abandonAt = 0
 	} else if p.abandonAt = cmp.Or(p.abandonAt, now.Add(host.AbandonDelay)); now >= p.abandonAt {
-		p.pending.KeepVoting, p.abandonAt = false, 0
+		p.pending.KeepVoting = false
+		p.abandonAt = 0
 		p.leaveAt = now.Add(leaveLeases * p.Config().Mastership.Lease)
 		p.Role.SendReadiness()
 	}

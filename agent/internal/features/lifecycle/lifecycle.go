@@ -43,7 +43,8 @@ type Feature struct {
 // New adds the feature.
 func New(h *host.Host, ports Ports) *Feature {
 	f := &Feature{Host: h, ports: ports}
-	f.shutdown.Feature, f.leave.Feature = f, f
+	f.shutdown.Feature = f
+	f.leave.Feature = f
 	h.Add(host.Hooks{Follow: f.rejoin, Resync: f.joinResync, Stepped: f.noteBypass, Perform: f.perform, Describe: f.describe})
 	h.Add(host.Hooks{Follow: func(levels.Instant) { f.leave.endWhenFree() }, Deadline: f.leave.deadline, Hold: f.leave.hold})
 	h.Add(host.Hooks{Follow: f.shutdown.follow, Deadline: f.shutdown.deadline})

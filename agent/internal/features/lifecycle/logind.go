@@ -99,7 +99,8 @@ func (s *shutdownPart) applyLogind(found systemState) {
 	}
 	s.Problems.SetIf(found.inhibit != nil && !s.announced, "inhibitor", levels.ProblemLogindFailed,
 		"logind gave no delay inhibitor, a plain reboot would not wait for the sequences: "+problems.Text(found.inhibit))
-	if s.Problems.Clear("delayers"); len(found.delayers) > 0 && s.Group == "" {
+	s.Problems.Clear("delayers")
+	if len(found.delayers) > 0 && s.Group == "" {
 		s.Problems.Put("delayers", problems.Of(advice.ShutdownDelayed, strings.Join(found.delayers, ", "), cmp.Or(s.mode, levels.ModeReboot)))
 	}
 	s.window = found.window

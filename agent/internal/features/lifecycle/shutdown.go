@@ -51,7 +51,9 @@ func (s *shutdownPart) handleAnnounced(mode levels.Mode) {
 	}
 	window := cmp.Or(max(s.window, 0), defaultWindow)
 	margin := min(s.Config().Shutdown.Margin, window/2)
-	s.announced, s.mode, s.hasEndedWait = true, mode, false
+	s.announced = true
+	s.mode = mode
+	s.hasEndedWait = false
 	s.inhibitorDeadline = s.Clock().Add(window - margin)
 	s.Resync.Within(resync.BusyInterval) // it finds the other inhibitors
 	s.Journal.Log(journal.ShutdownAnnounced, "mode", mode, "window", window)
@@ -84,7 +86,11 @@ func (s *shutdownPart) detectCancel(found systemState) bool {
 		return false
 	}
 	s.Journal.Log(journal.ShutdownCanceled, "state", s.View.State)
-	s.announced, s.released, s.accepted, s.waiting, s.Units.IsSystemEnding = false, false, false, false, false
+	s.announced = false
+	s.released = false
+	s.accepted = false
+	s.waiting = false
+	s.Units.IsSystemEnding = false
 
 	return true
 }
@@ -159,7 +165,9 @@ func (s *shutdownPart) handleReply(err error) {
 // leaveUnitsToSystemd leaves all units to systemd from now on. Tasks on units end, and later ones count as done;
 // callbacks are still sent.
 func (s *shutdownPart) leaveUnitsToSystemd() {
-	s.announced, s.released, s.accepted = true, true, true
+	s.announced = true
+	s.released = true
+	s.accepted = true
 	s.Units.LeaveToSystemd()
 }
 
@@ -196,13 +204,16 @@ func (s *shutdownPart) callRelease() {
 // leaveAndEnd leaves the cluster and then ends the node, unless logind or systemd does that. After noboot the agent keeps
 // running and waits for a start.
 func (s *shutdownPart) leaveAndEnd(action machine.LeaveCluster, then func()) {
-	s.mode, s.Facts.HasLeft, s.Facts.IsLeaving = action.Mode, true, true
+	s.mode = action.Mode
+	s.Facts.HasLeft = true
+	s.Facts.IsLeaving = true
 	end := s.prepareEnding(action)
 	call := tasks.Call{Name: callLeave, Timeout: endTimeout, Then: func(err error) {
 		if err != nil {
 			s.Journal.Log(journal.EndingFailed, "mode", s.mode, "error", err.Error())
 		}
-		s.accepted, s.Facts.IsLeaving = s.accepted && s.mode != levels.ModeNoboot, false
+		s.accepted = s.accepted && s.mode != levels.ModeNoboot
+		s.Facts.IsLeaving = false
 		then()
 	}}
 	s.Tasks.Call(call, func(ctx context.Context) error {
@@ -245,12 +256,16 @@ func (s *shutdownPart) prepareEnding(action machine.LeaveCluster) func(context.C
 			s.logFailedStep("mark the next boot as standalone", s.ports.Store.SetStandalone())
 		}
 		s.Journal.Log(journal.Ending, "mode", action.Mode, "reason", action.Reason, "announced", announced)
-		end, release := s.ports.System.End, func() { s.logFailedStep("give the inhibitor back", s.ports.System.Release()) }
+		end := s.ports.System.End
+		release := func() { s.logFailedStep("give the inhibitor back", s.ports.System.Release()) }
 		if action.IsUrgent && (announced || s.isDelayed(ctx)) {
 			end = s.ports.System.EndAtOnce
 			defer release() // not before, or logind would end the system in its own way
-		} else if release(); announced {
-			return nil
+		} else {
+			release()
+			if announced {
+				return nil
+			}
 		}
 		err := end(ctx, mode, func(step string, err error) {
 			if err != nil {

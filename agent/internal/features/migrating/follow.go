@@ -77,7 +77,8 @@ func (f *Feature) mayHaveAddresses() bool {
 
 // report shows a move that its command has left unfinished, or whose way back this node has missed. It reports whether that is certain.
 func (w *follower) report(ctx context.Context, record *migration.Record) (isCertain bool) {
-	remedy, isCertain := "", true
+	remedy := ""
+	isCertain = true
 	switch {
 	case record == nil, record.Phase == migration.Done && w.hasAddresses():
 	case record.Phase == migration.Done:
@@ -86,7 +87,8 @@ func (w *follower) report(ctx context.Context, record *migration.Record) (isCert
 			remedy = record.Tool + " --back"
 		}
 	case time.Since(*w.commandAt.Load()) > abandonedAfter:
-		if remedy = record.Tool; record.IsBack || record.Phase == migration.Restored {
+		remedy = record.Tool
+		if record.IsBack || record.Phase == migration.Restored {
 			remedy += " --back"
 		}
 	}
@@ -153,17 +155,21 @@ func (w *follower) look(ctx context.Context, tool migration.Tool, record *migrat
 	if err != nil {
 		return nil, err
 	}
-	now, sight := time.Now(), &migration.Sight{Self: w.Self(), Record: record, Own: own}
+	now := time.Now()
+	sight := &migration.Sight{Self: w.Self(), Record: record, Own: own}
 	for _, result := range w.read.All(ctx, w.othersOf(record), migration.Request{Action: migration.Peek, Tool: tool.Name}) {
-		if sight.Others = append(sight.Others, nil); result.Err == nil {
+		sight.Others = append(sight.Others, nil)
+		if result.Err == nil {
 			sight.Others[len(sight.Others)-1] = &result.Answer
 		}
 	}
 	if own.HasAddresses || w.Facts.IsReloading.Load() || sight.IsApplying() {
 		w.heardAt.Store(&now)
 	}
-	w.loadedAt, w.claimedAt = since(w.loadedAt, own.HasAddresses, now), since(w.claimedAt, sight.Claims() > 0, now)
-	if sight.Quiet = now.Sub(*w.heardAt.Load()); !w.claimedAt.IsZero() {
+	w.loadedAt = since(w.loadedAt, own.HasAddresses, now)
+	w.claimedAt = since(w.claimedAt, sight.Claims() > 0, now)
+	sight.Quiet = now.Sub(*w.heardAt.Load())
+	if !w.claimedAt.IsZero() {
 		sight.Claimed = now.Sub(w.claimedAt)
 	}
 

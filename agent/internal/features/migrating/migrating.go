@@ -191,8 +191,10 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request migration
 			return report, err
 		}
 	}
-	if report, err = f.observe(ctx, tool); request.Action == migration.Inspect {
-		report.Record, report.Listeners = f.record.Load(), f.ports.Units.Listeners()
+	report, err = f.observe(ctx, tool)
+	if request.Action == migration.Inspect {
+		report.Record = f.record.Load()
+		report.Listeners = f.ports.Units.Listeners()
 		report.RunsHook = f.ports.RunsHook != nil && f.ports.RunsHook()
 		if f.ports.Balanced != nil {
 			report.Balanced = f.ports.Balanced()

@@ -33,7 +33,8 @@ func (f *Feature) perform(ctx context.Context, tool migration.Tool, request migr
 	record := *saved
 	switch action := request.Action; {
 	case action == migration.NoteUnfit && record.Phase == migration.Open && request.Plan != nil:
-		record.Unfit, record.Groups = request.Plan.Unfit, request.Plan.Groups
+		record.Unfit = request.Plan.Unfit
+		record.Groups = request.Plan.Groups
 	case action == migration.Disable && record.Phase == migration.Open:
 		return f.disable(ctx, tool)
 	case action == migration.Release && record.Phase == migration.Open:
@@ -56,7 +57,8 @@ func (f *Feature) perform(ctx context.Context, tool migration.Tool, request migr
 		}
 		record.Phase = migration.Done
 	case action == migration.TurnBack:
-		if record.IsBack = true; record.Phase == migration.Done {
+		record.IsBack = true
+		if record.Phase == migration.Done {
 			record.Phase = migration.Open
 		}
 	case action == migration.Forget && record.Phase == migration.Restored:
@@ -163,7 +165,8 @@ func (f *Feature) stop(ctx context.Context, unit string) error {
 			return err
 		}
 		if len(own) > 0 {
-			kept, interrupted = append(kept, own...), append(interrupted, h)
+			kept = append(kept, own...)
+			interrupted = append(interrupted, h)
 		}
 	}
 	f.Journal.NoteCommand(peer.Requester(ctx, f.Self()), fmt.Sprintf("migration: stop of %s on %s", unit, f.Self()))

@@ -38,7 +38,8 @@ func (w *feature) follow(levels.Instant) {
 	if status == w.seenStatus && w.Roster.GossipVersion() == w.seenGossip {
 		return
 	}
-	w.seenStatus, w.seenGossip = status, w.Roster.GossipVersion()
+	w.seenStatus = status
+	w.seenGossip = w.Roster.GossipVersion()
 	var nodes []machine.NodeObservation
 	cluster := w.Roster.Cluster()
 	for i := range status.Nodes {
@@ -54,7 +55,8 @@ func (w *feature) follow(levels.Instant) {
 			event.Nodes = append(event.Nodes, node)
 		}
 	}
-	w.sent, w.hasSent = nodes, true
+	w.sent = nodes
+	w.hasSent = true
 	if event.IsComplete || len(event.Nodes) > 0 {
 		w.Push(event)
 	}
@@ -67,14 +69,17 @@ func observeNode(node *levels.NodeView, record *roster.Node) machine.NodeObserva
 	address, _, _ := net.SplitHostPort(node.Address) // the configuration has checked it
 	observed := machine.NodeObservation{PeerChange: levels.PeerChange{Node: node.Node, Address: address, Event: levels.PeerLost}}
 	if node.Alive && !node.OtherCluster {
-		observed.Event, observed.Boot, observed.IsUnconfirmed = levels.PeerJoined, boot, record.Verdict < liveness.Answering
+		observed.Event = levels.PeerJoined
+		observed.Boot = boot
+		observed.IsUnconfirmed = record.Verdict < liveness.Answering
 
 		return observed
 	}
 	if node.Problem.Kind == levels.ProblemNodeLeft {
 		observed.Event = levels.PeerLeft
 	}
-	observed.IsUnconfirmed, observed.IsUnseen = node.Suspect, node.Heard == 0 && boot == ""
+	observed.IsUnconfirmed = node.Suspect
+	observed.IsUnseen = node.Heard == 0 && boot == ""
 
 	return observed
 }

@@ -100,7 +100,8 @@ func clusterOpsConfig(c config.Config) clusterops.Config {
 func (f *Feature) requestPermit(now levels.Instant, next queuedEvent, request machine.OperationRequested) {
 	next.permitRequestID = f.permits.nextID()
 	try := request
-	try.DryRun, try.ClusterSummary = true, f.clusterSummary(request, next.obstacles)
+	try.DryRun = true
+	try.ClusterSummary = f.clusterSummary(request, next.obstacles)
 	if f.Levels.Step(now, try).Err != nil {
 		f.Post(next.pack()) // to be refused in its place
 
@@ -228,7 +229,8 @@ func (f *Feature) performClusterOps(action clusterops.Action) {
 
 // startItem starts an operation on this node, or on another one by a peer request, and then follows that one.
 func (f *Feature) startItem(item clusterops.StartItem) {
-	isLocal, step := item.Node == f.Self(), f.step
+	isLocal := item.Node == f.Self()
+	step := f.step
 	f.Tasks.Run(itemTimeout, func(ctx context.Context) tasks.Result {
 		if isLocal {
 			id, _, err := f.operate(ctx, item.Request, origin{coordinator: item.Node})

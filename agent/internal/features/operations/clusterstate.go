@@ -54,7 +54,8 @@ func (f *Feature) hasReplicas() bool {
 }
 
 func (f *Feature) sendClusterState(now levels.Instant) {
-	f.clusterOps.sentLocalState, f.clusterOps.sentAt = f.ownPart(), now
+	f.clusterOps.sentLocalState = f.ownPart()
+	f.clusterOps.sentAt = now
 	records := f.Roster.Cluster()
 	seen := &records.Election
 	master := levels.NodeID(seen.Master)
@@ -77,8 +78,12 @@ func (f *Feature) sendClusterState(now levels.Instant) {
 		}
 		if view.Self {
 			operation := inProgress(f.View)
-			node.Incarnation, node.Left, node.Stale = f.Incarnation, false, false
-			node.Operation, node.Number, node.Step = operation.Kind, operation.ID, operation.Step
+			node.Incarnation = f.Incarnation
+			node.Left = false
+			node.Stale = false
+			node.Operation = operation.Kind
+			node.Number = operation.ID
+			node.Step = operation.Step
 			node.Failures = f.View.ShutdownFailures()
 		}
 		cluster.Nodes = append(cluster.Nodes, node)
@@ -97,6 +102,8 @@ func (c *clusterOpsPart) publishedOperation(state *levels.GossipState) {
 		}
 	}
 	step := plaintext.Cut(plaintext.ASCII(operation.Step), levels.MaxGossipStep)
-	state.Operation, state.OperationID, state.Step = operation.Kind, operation.ID, step
+	state.Operation = operation.Kind
+	state.OperationID = operation.ID
+	state.Step = step
 	state.Failures = plaintext.Shorten(plaintext.ASCII(c.View.ShutdownFailures()), levels.MaxGossipFailures, "...")
 }

@@ -58,7 +58,9 @@ func (f *Feature) followRemote(there operationResponse) tracker {
 // track gives a local number to an operation that the levels do not know, and follows it. onEnd can be nil.
 func (r *remotePart) track(view levels.OperationView, follow tracker, onEnd func(levels.OperationView)) levels.OperationID {
 	now := r.Clock()
-	view.ID, view.Started, view.Step = r.clusterOps.nextNumber(now), now, "about to begin"
+	view.ID = r.clusterOps.nextNumber(now)
+	view.Started = now
+	view.Step = "about to begin"
 	r.list = append(r.list, view)
 	r.Publisher.AddUrgent(machine.ReportOperationStarted{Operation: view})
 	r.Journal.Note(eventlog.OfOperation(view.Node, view, view.By+" on "+string(r.Self())))
@@ -73,7 +75,11 @@ func (r *remotePart) track(view levels.OperationView, follow tracker, onEnd func
 		}
 
 		return func() {
-			view.Step, view.Waiting, view.Result, view.Error, view.Ended = "ended", false, result, reason, r.Clock()
+			view.Step = "ended"
+			view.Waiting = false
+			view.Result = result
+			view.Error = reason
+			view.Ended = r.Clock()
 			r.update(view)
 			if onEnd != nil {
 				onEnd(view)
@@ -141,7 +147,8 @@ type remoteFollower struct {
 
 // follow returns the result of the operation, or levels.ResultRunning if ctx ends first.
 func (r *remoteFollower) follow(ctx context.Context, report func()) (result levels.OperationResult, reason string) {
-	pause, request := pollFirst, stateRequest{ID: r.there.ID, Incarnation: r.there.Incarnation}
+	pause := pollFirst
+	request := stateRequest{ID: r.there.ID, Incarnation: r.there.Incarnation}
 	for {
 		if !async.Sleep(ctx, pause) {
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -172,9 +179,13 @@ func (r *remoteFollower) follow(ctx context.Context, report func()) (result leve
 			return levels.ResultDone, ""
 		default:
 			r.silentSince = time.Time{}
-			step, to := peer.Clean(answer.Operation.Step), levels.NodeID(peer.Clean(string(answer.Operation.To)))
+			step := peer.Clean(answer.Operation.Step)
+			to := levels.NodeID(peer.Clean(string(answer.Operation.To)))
 			if r.shown.Step != step || r.shown.To != to {
-				r.shown.Step, r.shown.To, r.shown.Waiting, pause = step, to, answer.Operation.IsWaiting(), pollFirst
+				r.shown.Step = step
+				r.shown.To = to
+				r.shown.Waiting = answer.Operation.IsWaiting()
+				pause = pollFirst
 				report()
 			}
 		}
@@ -213,8 +224,10 @@ func (r *remoteFollower) unanswered(err error) (result levels.OperationResult, r
 // hasLeft reports whether the node has left the cluster gracefully. A state from before the operation does not count: this node may
 // not have learned that the other one had returned.
 func (r *remoteFollower) hasLeft() bool {
-	state, before := r.feature.GossipState(r.shown.Node), r.there.before
-	before.Alive, before.Left = state.Alive, state.Left
+	state := r.feature.GossipState(r.shown.Node)
+	before := r.there.before
+	before.Alive = state.Alive
+	before.Left = state.Left
 
 	return (state.Left || !state.Alive && state.State.HasLeft()) && state != before
 }

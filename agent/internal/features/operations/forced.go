@@ -18,7 +18,8 @@ func isForcedShutdownOfAll(operation machine.OperationRequested) bool {
 // forceShutdown tries a second master, because the first one may have lost its power just now.
 func (f *Feature) forceShutdown(ctx context.Context, operation machine.OperationRequested) (levels.OperationID, []string, error) {
 	if f.Config().ClusterOfOne() {
-		operation.Kind, operation.Reason = levels.OperationShutdown, levels.ClusterReason(operation.Kind, operation.Reason)
+		operation.Reason = levels.ClusterReason(operation.Kind, operation.Reason)
+		operation.Kind = levels.OperationShutdown
 
 		return f.Start(ctx, operation)
 	}

@@ -54,7 +54,8 @@ func stepsOfGroup(name string, steps []string) (plan []string) {
 	}
 	for _, step := range steps {
 		text, isWarning := strings.CutPrefix(step, levels.PlanWarning)
-		if text = "group " + name + ": " + text; isWarning {
+		text = "group " + name + ": " + text
+		if isWarning {
 			text = levels.PlanWarning + text
 		}
 		plan = append(plan, text)

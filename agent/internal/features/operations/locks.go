@@ -65,7 +65,8 @@ func (p *lockPart) local() agreed.LocalLock {
 
 // noteWritten records the state in which an operation of this node has got its permit.
 func (p *lockPart) noteWritten(kind levels.OperationKind, state agreed.State) {
-	p.newest, p.newestTerm = state.Version, p.View.Term
+	p.newest = state.Version
+	p.newestTerm = p.View.Term
 	if changesLock(kind) {
 		p.written = state.Locks[p.Self()].Version
 	}
@@ -95,7 +96,8 @@ func (p *lockPart) saveAhead(kind levels.OperationKind, then func(error)) {
 }
 
 func (p *lockPart) facts() nodelock.Facts {
-	state, master := p.Register.Stored(), p.Election.Master()
+	state := p.Register.Stored()
+	master := p.Election.Master()
 	facts := nodelock.Facts{
 		State: p.View.State, Local: p.local(), Entry: state.Locks[p.Self()], HasPermit: state.Operation.Owner == p.Self(),
 		IsMaster: master == p.Self(), HasWriter: master != "" || p.Config().ClusterOfOne(),
@@ -130,7 +132,8 @@ func (p *lockPart) deadline() levels.Instant {
 // isIdle means that no operation runs or is about to begin.
 func (p *lockPart) reconcile(now levels.Instant, isIdle bool) {
 	p.wasCurrent = p.wasCurrent || p.Election.Master() != "" && p.Election.Machine.IsCurrent() && !p.facts().MayHaveMissedLock()
-	if p.checkedAt = now; !isIdle {
+	p.checkedAt = now
+	if !isIdle {
 		return
 	}
 	if p.written = max(p.written, p.failedEntry()); p.written != 0 || p.isSavedAhead {
@@ -139,7 +142,8 @@ func (p *lockPart) reconcile(now levels.Instant, isIdle bool) {
 	if now < p.writer.Deadline(true) || !p.Register.Exists() || p.View.State.HasLeft() {
 		return
 	}
-	state, facts := p.Register.Stored(), p.facts()
+	state := p.Register.Stored()
+	facts := p.facts()
 	if state.Version < p.newest && p.View.Term == p.newestTerm { // the copy lacks this node's last write, and would seem to contradict it
 		return
 	}
@@ -175,13 +179,18 @@ func (p *lockPart) failedLock() (last levels.OperationView, hasFailed bool) {
 }
 
 func (p *lockPart) saveLocal(seen uint64) {
-	p.written, p.isSavedAhead = 0, false
-	p.Disk.ChangeDurable(func(s *store.DurableState) { s.Qualified, s.LockVersion = p.View.Qualified, seen })
+	p.written = 0
+	p.isSavedAhead = false
+	p.Disk.ChangeDurable(func(s *store.DurableState) {
+		s.Qualified = p.View.Qualified
+		s.LockVersion = seen
+	})
 }
 
 // writeEntries ends the operation and publishes the lock, unless the committed entry overrides that. The node then follows the entry.
 func (p *lockPart) writeEntries(ended agreed.Operation, local agreed.LocalLock, needsCaretaker bool) {
-	self, write := p.Self(), p.Register.Update
+	self := p.Self()
+	write := p.Register.Update
 	if needsCaretaker {
 		write = p.Register.Change
 	}
@@ -199,12 +208,14 @@ func (p *lockPart) writeEntries(ended agreed.Operation, local agreed.LocalLock, 
 		})
 	}, func() {
 		p.writer.Delay()
-		p.newest, p.newestTerm = state.Version, p.View.Term
+		p.newest = state.Version
+		p.newestTerm = p.View.Term
 		switch entry := state.Locks[self]; {
 		case err == nil && entry.Overrides(p.local()) && p.local() == local:
 			p.follow(entry)
 		case err == nil:
-			if p.writer.Allow(); hasChanged { // an operation may have overtaken the write, and must not take it for a missed change
+			p.writer.Allow()
+			if hasChanged { // an operation may have overtaken the write, and must not take it for a missed change
 				p.written = max(p.written, entry.Version)
 			}
 		case needsCaretaker && p.facts().IsForgotten():
@@ -221,7 +232,8 @@ func (p *lockPart) follow(entry agreed.Lock) {
 	}
 	request := machine.OperationRequested{Kind: levels.OperationQualify, By: levels.ByClusterState, Reason: "this node has missed the change"}
 	if entry.IsLocked {
-		request.Kind, request.Force = levels.OperationDisqualify, true
+		request.Kind = levels.OperationDisqualify
+		request.Force = true
 	}
 	p.Push(request)
 }

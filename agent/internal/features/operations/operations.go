@@ -45,7 +45,10 @@ type Feature struct {
 // New adds the feature.
 func New(h *host.Host, system port.System, prober addressunit.Prober) *Feature {
 	f := &Feature{Host: h, system: system, prober: prober}
-	f.clusterOps.Feature, f.remotes.Feature, f.recovery.Feature, f.unsaved.Feature = f, f, f, f
+	f.clusterOps.Feature = f
+	f.remotes.Feature = f
+	f.recovery.Feature = f
+	f.unsaved.Feature = f
 	f.permits.waiting = map[clusterops.RequestID]queuedEvent{}
 	f.locks = lockPart{Feature: f, writer: h.Register.NewKeeper("own lock and permit", register.RetryInterval)}
 	f.presence = presencePart{Feature: f, writer: h.Register.NewKeeper("left nodes", register.RetryInterval)}

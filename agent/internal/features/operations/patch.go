@@ -53,7 +53,8 @@ type unitResponse struct {
 func (p *patchPart) register(f *Feature) {
 	access := peer.Needs(config.RemoteApply, levels.OperationDisqualify.String(), levels.OperationQualify.String(),
 		levels.OperationShutdown.String())
-	p.Feature, p.method = f, peer.Register(f.Peers, peer.Spec{Name: "run-unit", Access: access, Timeout: peer.RequestTimeout}, p.handle)
+	p.Feature = f
+	p.method = peer.Register(f.Peers, peer.Spec{Name: "run-unit", Access: access, Timeout: peer.RequestTimeout}, p.handle)
 }
 
 func (p *patchPart) obstacles(ctx context.Context, nodes []levels.NodeID, unit string) (found []levels.Problem) {
@@ -108,14 +109,16 @@ func (p *patchPart) requireNoRole() error {
 
 // run starts the unit on a node, and follows it to its end.
 func (p *patchPart) run(order clusterops.RunUnit) {
-	request, patience := unitRequest{Unit: order.Unit, Key: order.Key}, clusterOpsConfig(*p.Config()).Limits.PreconditionTimeout
+	request := unitRequest{Unit: order.Unit, Key: order.Key}
+	patience := clusterOpsConfig(*p.Config()).Limits.PreconditionTimeout
 	p.Tasks.Run(followLimit, func(ctx context.Context) tasks.Result {
 		var err error
 		if start := request; !order.HasBegun {
 			start.Starts = true
 			_, err = p.method.Call(ctx, order.Node, start)
 		}
-		if p.Tasks.Send(ctx, func() { p.step(itemReply(order.ID, operationResponse{}, err)) }); err != nil {
+		p.Tasks.Send(ctx, func() { p.step(itemReply(order.ID, operationResponse{}, err)) })
+		if err != nil {
 			return nil
 		}
 		ended := clusterops.ItemEnded{ID: order.ID, Result: levels.ResultDone}
@@ -161,7 +164,8 @@ func (p *patchPart) follow(now levels.Instant) {
 			p.Publisher.NoteChange(false)
 		}
 	}(p.stoppedUnit)
-	p.stoppedUnit, p.decideAt = "", 0
+	p.stoppedUnit = ""
+	p.decideAt = 0
 	lock := p.lastLock()
 	unit := p.Disk.Durable().LockedFor
 	if lock.ID != 0 && unit != lock.Unit { // a boot forgets the operations

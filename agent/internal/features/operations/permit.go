@@ -106,7 +106,8 @@ func (f *Feature) beginSaved(id clusterops.RequestID) {
 }
 
 func (f *Feature) rejectRequest(id clusterops.RequestID, err error) {
-	next, given := f.permits.take(id), core.Response{Err: err}
+	next := f.permits.take(id)
+	given := core.Response{Err: err}
 	f.responses.add(next.idempotencyKey, given)
 	next.Reply(given)
 }
@@ -159,15 +160,18 @@ func (f *Feature) requireOthersIdle(ctx context.Context, recorded agreed.Operati
 		return err
 	}
 	suspects := cluster.Others(func(node *roster.Node) bool {
-		isBusy, isOwner := node.Operation() != levels.OperationUnknown, node.Node == recorded.Owner
+		isBusy := node.Operation() != levels.OperationUnknown
+		isOwner := node.Node == recorded.Owner
 		if isUnlock && node.Operation() == levels.OperationStart { // so its recorded shutdown has ended
-			isBusy, isOwner = false, isOwner && recorded.Kind != levels.OperationShutdown && recorded.Kind != levels.OperationClusterShutdown
+			isBusy = false
+			isOwner = isOwner && recorded.Kind != levels.OperationShutdown && recorded.Kind != levels.OperationClusterShutdown
 		}
 
 		return node.IsPresent() && (isOwner || isBusy)
 	})
 	for _, result := range f.busy.All(ctx, suspects, struct{}{}) {
-		text, kind := peer.Clean(result.Answer.Text), recorded.Kind
+		text := peer.Clean(result.Answer.Text)
+		kind := recorded.Kind
 		if result.Node != recorded.Owner {
 			kind = cluster.Find(result.Node).Operation()
 		}
@@ -189,7 +193,8 @@ func (f *Feature) handleBusy(ctx context.Context, _ levels.NodeID, _ struct{}) (
 // OwnText describes the operation that this node runs or is about to begin, or is empty. An operation that has outlasted the longest
 // allowed shutdown does not count, so that a stuck node cannot block all other operations.
 func (f *Feature) OwnText() string {
-	c, now := f.Config(), f.Clock()
+	c := f.Config()
+	now := f.Clock()
 	running := inProgress(f.View)
 	if plan, isRunning := lists.Find(f.clusterOps.operations(), core.IsRunning); isRunning {
 		running = plan

@@ -27,7 +27,8 @@ type presencePart struct {
 
 // observe records the state of the listed nodes.
 func (p *presencePart) observe(nodes []clusterops.Node) {
-	p.nodes, p.absent = map[levels.NodeID]agreed.Presence{}, nil
+	p.nodes = map[levels.NodeID]agreed.Presence{}
+	p.absent = nil
 	for i := range nodes {
 		node := &nodes[i]
 		if node.Vote || node.Eligible { // hundreds of other nodes would cause as many writes
@@ -61,7 +62,9 @@ func (p *presencePart) record(now levels.Instant) {
 	if !mayWrite || p.nodes == nil || now < p.writer.Deadline(true) {
 		return
 	}
-	state, nodes, orphan := p.Register.Stored(), p.nodes, agreed.Operation{}
+	state := p.Register.Stored()
+	nodes := p.nodes
+	orphan := agreed.Operation{}
 	if owner := state.Operation.Owner; owner != "" && (slices.Contains(p.absent, owner) || !p.Lists(owner)) {
 		orphan = state.Operation
 	}
@@ -88,7 +91,8 @@ func (p *presencePart) endWrite(err error, orphan agreed.Operation, hasOwnerLeft
 
 		return
 	}
-	if p.writer.Allow(); orphan.Owner != "" && !hasOwnerLeft {
+	p.writer.Allow()
+	if orphan.Owner != "" && !hasOwnerLeft {
 		text := fmt.Sprintf("the permit of %[1]s for %[2]v has ended: %[1]s is lost", orphan.Owner, orphan.Kind)
 		p.Journal.Log(journal.ClusterOperation, "topic", "turn", "text", text)
 	}

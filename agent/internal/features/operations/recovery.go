@@ -72,7 +72,9 @@ func (r *recoveryPart) follow(levels.Instant) {
 	if !r.hasSent || !reflect.DeepEqual(peers, r.peers) {
 		r.Push(machine.PeersObserved{Peers: peers})
 	}
-	r.peers, r.source, r.hasSent = peers, source, true
+	r.peers = peers
+	r.source = source
+	r.hasSent = true
 }
 
 func (r *recoveryPart) plansMove() bool {
@@ -136,11 +138,13 @@ func (r *recoveryPart) describe(report *host.Report) {
 	if unit := report.Recovery.SparedUnit; unit != "" {
 		report.Found.Put("spared unit", problems.Of(advice.UnitSpared, unit, shell.Quote(unit)).WithUnit(unit))
 	}
-	until, target := report.Recovery.DampedUntil, report.Recovery.DampedTarget
+	until := report.Recovery.DampedUntil
+	target := report.Recovery.DampedTarget
 	if until == 0 {
 		return
 	}
-	limits, end := r.Config().Levels.Recovery, r.dampingEnd.Format(until, r.Clock())
+	limits := r.Config().Levels.Recovery
+	end := r.dampingEnd.Format(until, r.Clock())
 	report.Found.Put("damping", problems.Of(advice.MoveDamped, target, end, limits.MoveLimit, limits.MoveWindow))
 }
 

@@ -77,7 +77,8 @@ func (f *Feature) operate(ctx context.Context, operation machine.OperationReques
 	if err != nil {
 		return 0, nil, err
 	}
-	from.obstacles, from.survey = obstacles, f.survey(ctx, operation)
+	from.obstacles = obstacles
+	from.survey = f.survey(ctx, operation)
 	r := core.Request{Event: operation, LeavesUnits: bypass, Data: from}
 	result, err := f.Ask(ctx, r)
 	for range idleCheckTries { // a new master refuses cluster-wide operations during its idle check

@@ -28,7 +28,8 @@ func (f *Feature) withReturnWarning(ctx context.Context, kind levels.OperationKi
 	if len(silent) == 0 {
 		return plan
 	}
-	names, when := problems.Names(silent), "after its return"
+	names := problems.Names(silent)
+	when := "after its return"
 	if levels.NodeID(cluster.Election.Master) == f.Self() {
 		when = "first"
 	}

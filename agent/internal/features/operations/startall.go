@@ -38,13 +38,15 @@ type invitationResponse struct {
 }
 
 func (p *startPart) register(f *Feature) {
-	p.Feature, p.method = f, peer.Register(f.Peers, peer.Spec{Name: "invitation", Access: peer.KeyHolders(), Timeout: pollLimit}, p.handle)
+	p.Feature = f
+	p.method = peer.Register(f.Peers, peer.Spec{Name: "invitation", Access: peer.KeyHolders(), Timeout: pollLimit}, p.handle)
 }
 
 func (p *startPart) handle(ctx context.Context, from levels.NodeID, _ struct{}) (invitationResponse, error) {
 	return tasks.Get(ctx, p.Tasks, func() (answer invitationResponse) {
 		if at := slices.Index(p.invited, from); at >= 0 && p.View.State != levels.StateShuttingDown && !p.View.State.HasLeft() {
-			answer.By, p.invited = p.by, slices.Delete(p.invited, at, at+1) // it must not undo the next shutdown
+			answer.By = p.by
+			p.invited = slices.Delete(p.invited, at, at+1) // it must not undo the next shutdown
 		}
 
 		return answer
@@ -67,7 +69,8 @@ func (p *startPart) startAll(ctx context.Context, operation machine.OperationReq
 		return 0, append(plan, "start the other nodes that a shutdown of all has left down, and wait until all are up"), nil
 	}
 	id, err = tasks.Get(ctx, p.Tasks, func() levels.OperationID {
-		p.by, p.invited = operation.By, diagnose.NodeNames(status.Nodes, func(n levels.NodeView) bool { return !n.Self && !n.Witness })
+		p.by = operation.By
+		p.invited = diagnose.NodeNames(status.Nodes, func(n levels.NodeView) bool { return !n.Self && !n.Witness })
 		view := levels.OperationView{Kind: operation.Kind, Node: p.Self(), By: operation.By, Reason: operation.Reason}
 
 		return p.remotes.track(view, p.await, func(levels.OperationView) { p.invited = nil })
@@ -91,7 +94,8 @@ func (p *startPart) await(ctx context.Context, view *levels.OperationView, repor
 		case len(down) > 0 && time.Since(began) >= lostAfter:
 			return levels.ResultFailed, fmt.Sprintf(advice.NotStarted, lists.Join(down, ", "))
 		case step != view.Step:
-			view.Step, view.Waiting = step, true
+			view.Step = step
+			view.Waiting = true
 			report()
 		}
 	}
@@ -134,7 +138,9 @@ func (p *startPart) ask(c *config.Config) {
 		}), func(by string) bool { return by != "" })
 
 		return func() {
-			if p.isAsking, p.askAt = false, 0; by != "" && p.isDownWithAll() {
+			p.isAsking = false
+			p.askAt = 0
+			if by != "" && p.isDownWithAll() {
 				p.Push(machine.OperationRequested{Kind: levels.OperationStart, By: by})
 			}
 		}

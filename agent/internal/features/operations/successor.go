@@ -44,7 +44,9 @@ func (c *clusterOpsPart) askSuccessor(master levels.NodeID, term levels.Term) st
 				if s.unserved != "" || s.term != term {
 					s.servesSince = c.Clock()
 				}
-				s.unserved, s.term, s.isAsking = unserved, term, false
+				s.unserved = unserved
+				s.term = term
+				s.isAsking = false
 			}
 		})
 	}

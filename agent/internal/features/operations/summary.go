@@ -22,7 +22,8 @@ func (f *Feature) clusterSummary(request machine.OperationRequested, answers map
 	for i := range records.Nodes {
 		if node := &records.Nodes[i]; !node.Self && (node.Eligible || node.Node == request.To) {
 			known := answers[node.Node]
-			known.Election, known.Replicas = &records.Election, node.ReplicaObstacles
+			known.Election = &records.Election
+			known.Replicas = node.ReplicaObstacles
 			obstacles := records.Takeover.Obstacles(node.NodeView, known).For(f.purposeOf(request)).Problems()
 			b.Candidates = append(b.Candidates, machine.TakeoverCandidate{
 				Node: node.Node, Obstacles: levels.ProblemTexts(obstacles), Details: obstacles,

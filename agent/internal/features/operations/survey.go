@@ -93,7 +93,8 @@ func (f *Feature) queryReturn(query clusterops.QueryReturn) {
 				}))
 			}
 			if why := peer.Clean(cmp.Or(verdict.Failure, verdict.Pending)); why != "" && !reply.HasFailed {
-				reply.Why, reply.HasFailed = why, verdict.Failure != ""
+				reply.Why = why
+				reply.HasFailed = verdict.Failure != ""
 				if group.Group != "" {
 					reply.Why = "group " + group.Group + ": " + why
 				}

@@ -49,7 +49,8 @@ type takeoverResponse struct {
 
 // askSuccessors asks the nodes that could take over from this master what is in the way.
 func (f *Feature) askSuccessors(ctx context.Context, operation machine.OperationRequested) (map[levels.NodeID]takeover.Evidence, error) {
-	status, kind := f.Status(), operation.Kind
+	status := f.Status()
+	kind := operation.Kind
 	movesRole := kind == levels.OperationSwitchover || kind == levels.OperationDisqualify || kind == levels.OperationShutdown ||
 		kind == levels.OperationRollingReboot
 	isOfAllNodes := operation.KeepVoting || operation.AwaitsStandbys
@@ -164,7 +165,8 @@ func (f *Feature) handleTakeover(ctx context.Context, _ levels.NodeID, request t
 	if err != nil {
 		return takeoverResponse{}, err
 	}
-	here, asked := resync.MemberUnits(members), slices.Sorted(maps.Keys(request.Units))
+	here := resync.MemberUnits(members)
+	asked := slices.Sorted(maps.Keys(request.Units))
 	broken, err := f.Units.Port.Unstartable(ctx, asked)
 	if err != nil {
 		return takeoverResponse{}, err

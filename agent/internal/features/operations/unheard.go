@@ -15,7 +15,9 @@ import (
 
 // claimant collects what this master knows about a node for which it might step down.
 func (r *recoveryPart) claimant(node levels.NodeID) takeover.Claimant {
-	id, machine, c := election.NodeID(node), r.Election.Machine, r.Config()
+	id := election.NodeID(node)
+	machine := r.Election.Machine
+	c := r.Config()
 	if !machine.MayClaim(id) {
 		return takeover.Claimant{}
 	}
@@ -62,7 +64,8 @@ func (p *deafMasterPart) describe(report *host.Report) {
 		return
 	}
 	if p.shown = p.Election.Machine.DeafMaster(); p.shown != "" {
-		master, command := levels.NodeID(p.shown), p.Election.Machine.StatementWithout(p.shown)
+		master := levels.NodeID(p.shown)
+		command := p.Election.Machine.StatementWithout(p.shown)
 		report.Found.Put("deaf master", problems.Of(advice.MasterIsDeaf, master, report.Node, command).WithNode(master))
 	}
 }

@@ -39,7 +39,8 @@ func (u *unsavedPart) follow(now levels.Instant) {
 	u.followMaster()
 	switch {
 	case u.Disk.CanSaveVote() || u.View.Role != levels.RoleMaster || u.Election.Machine.IsPaused(), u.hasTakenOverUnsaved():
-		u.moveAt, u.refusal = 0, nil
+		u.moveAt = 0
+		u.refusal = nil
 	case u.moveAt == 0:
 		u.moveAt = now.Add(unsavedDelay)
 	case now >= u.moveAt:
@@ -67,7 +68,8 @@ func (u *unsavedPart) followMaster() {
 		if isUnsaved && !u.isMasterUnsaved {
 			u.Disk.ProbeSoon()
 		}
-		u.gossip, u.isMasterUnsaved = version, isUnsaved
+		u.gossip = version
+		u.isMasterUnsaved = isUnsaved
 	}
 }
 

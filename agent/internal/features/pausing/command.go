@@ -70,8 +70,10 @@ func (f *Feature) readPauseFacts(ctx context.Context) (pauseFacts, error) {
 		if machine.IsPaused() {
 			pause := &f.Register.Stored().Pause
 			cannotWrite := !f.Disk.CanSaveVote() || facts.seen.Phase == election.PhaseRestoring
-			facts.master, facts.mustWaive = pause.Master, pause.Voter == facts.seen.Voter && cannotWrite
-			facts.isMasterGone, facts.wayOut = machine.IsReplaced(election.NodeID(pause.Master)), machine.WayOut()
+			facts.master = pause.Master
+			facts.mustWaive = pause.Voter == facts.seen.Voter && cannotWrite
+			facts.isMasterGone = machine.IsReplaced(election.NodeID(pause.Master))
+			facts.wayOut = machine.WayOut()
 		}
 		reply <- facts
 	})
@@ -150,7 +152,8 @@ func (f *Feature) handlePause(ctx context.Context, from levels.NodeID, request p
 	if err != nil {
 		return answer, err
 	}
-	request.By, request.Reason = fmt.Sprintf("%s on %s", peer.Clean(request.By), from), peer.Clean(request.Reason)
+	request.By = fmt.Sprintf("%s on %s", peer.Clean(request.By), from)
+	request.Reason = peer.Clean(request.Reason)
 	if request.Length == 0 {
 		answer.WasPaused, err = f.endPause(ctx, &facts)
 	} else {
@@ -197,7 +200,8 @@ func (f *Feature) saveResume(ctx context.Context, facts *pauseFacts) (wasPaused 
 		if !state.IsPaused() {
 			return agreed.ErrUnchanged
 		}
-		wasPaused, state.Pause = state.Pause.ID != facts.ended, agreed.Pause{}
+		wasPaused = state.Pause.ID != facts.ended
+		state.Pause = agreed.Pause{}
 
 		return nil
 	})
@@ -262,11 +266,13 @@ func (f *Feature) awaitConfirmations(ctx context.Context, version uint64) (misse
 			return missed
 		}
 		missed = nil
-		nodes, mayAnswer := f.Config().Election().Nodes, false
+		nodes := f.Config().Election().Nodes
+		mayAnswer := false
 		for _, other := range seen.Peers {
 			isEligible := slices.ContainsFunc(nodes, func(node election.Node) bool { return node.ID == other.Node && node.Eligible })
 			if (other.IsVoter || isEligible) && other.Stamp.Serial < version {
-				missed, mayAnswer = append(missed, levels.NodeID(other.Node)), mayAnswer || other.Alive
+				missed = append(missed, levels.NodeID(other.Node))
+				mayAnswer = mayAnswer || other.Alive
 			}
 		}
 		if !mayAnswer || time.Now().After(end) || !async.Sleep(ctx, register.PollInterval) {

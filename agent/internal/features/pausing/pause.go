@@ -54,7 +54,8 @@ func (f *Feature) follow(now levels.Instant) {
 		f.sent = f.Levels.IsPaused()
 	}
 	if isPaused != f.sent && !f.Startup.MustResume() {
-		f.sent, f.hasSent = isPaused, true
+		f.sent = isPaused
+		f.hasSent = true
 		f.Push(machine.PauseObserved{IsPaused: isPaused})
 	}
 	f.record()

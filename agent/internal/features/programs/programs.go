@@ -61,7 +61,8 @@ func (f *feature) follow(now levels.Instant) {
 	if now < f.deadline() {
 		return
 	}
-	f.checkAt, f.isChecking = timers.Never, true
+	f.checkAt = timers.Never
+	f.isChecking = true
 	f.Tasks.Run(scanTimeout, func(ctx context.Context) tasks.Result {
 		found, err := f.port.Outdated(ctx)
 
@@ -74,7 +75,8 @@ func (f *feature) follow(now levels.Instant) {
 				return
 			}
 			f.Problems.Clear(topic)
-			if f.found = found; len(found) > 0 {
+			f.found = found
+			if len(found) > 0 {
 				f.checkAt = min(f.checkAt, f.Clock().Add(recheckInterval))
 			}
 		}

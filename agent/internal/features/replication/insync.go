@@ -153,7 +153,8 @@ func (p *inSyncPart) checkAdded(change levels.InSyncChange) error {
 	if change.Verb != levels.InSyncAdd {
 		return nil
 	}
-	table, peers := p.Config().Election().Nodes, p.Election.Machine.Summary().Peers
+	table := p.Config().Election().Nodes
+	peers := p.Election.Machine.Summary().Peers
 	for _, node := range change.Nodes {
 		id := election.NodeID(node)
 		switch at := slices.IndexFunc(table, func(n election.Node) bool { return n.ID == id }); {
@@ -197,7 +198,8 @@ func (p *inSyncPart) serve(levels.Instant) {
 // addOwnWrite resets the sets after an accepted loss of data, and removes the nodes that were reinstalled or are no longer eligible.
 // No service waits for those, so they would be stale members if they returned.
 func (p *inSyncPart) addOwnWrite() {
-	term, identityOf := p.term(), p.Election.Machine.IdentityOf
+	term := p.term()
+	identityOf := p.Election.Machine.IdentityOf
 	isGone := func(set agreed.InSyncSet, node levels.NodeID) bool {
 		isBarred := func(n config.Node) bool { return n.Name == node && !n.Eligible && node != p.Self() }
 
@@ -281,7 +283,8 @@ func (p *inSyncPart) holdsMaster() bool { return p.mustReset() || !p.Election.Ma
 // hold yields if this node is elected without the data, and has forgotten the operator's permission in a restart.
 func (p *inSyncPart) hold() (hold mastership.Hold) {
 	if p.Role.IsElected() && p.holdsMaster() {
-		hold.Blocks, hold.Wait = mastership.Start, "waits until the in-sync sets list it"
+		hold.Blocks = mastership.Start
+		hold.Wait = "waits until the in-sync sets list it"
 		if !p.Election.Machine.HasAcceptedLoss() {
 			hold.Yields = mastership.YieldsNow
 		}
@@ -312,7 +315,8 @@ func (p *inSyncPart) describeStall(report *host.Report) {
 
 // markNodes sets NodeView.OutOfSync. The master shows an addition only when it is committed, because its loss could undo it.
 func (p *inSyncPart) markNodes(nodes []levels.NodeView) {
-	stored, committed := p.Register.Stored(), p.Register.Committed()
+	stored := p.Register.Stored()
+	committed := p.Register.Committed()
 	identityOf := func(id election.NodeID) (election.Identity, bool) {
 		identity, isKnown := p.Election.Machine.IdentityOf(id) // only a master knows that of another node
 

@@ -83,7 +83,8 @@ func addLocalData(f *Feature, dial checker.Dialer) {
 // orders returns one for each unit that is left to the observation.
 func (p *localDataPart) orders() []checkwire.DataOrder {
 	if c := p.Config(); c != p.source || !maps.EqualFunc(p.members, p.Units.Members, slices.Equal) {
-		p.source, p.members = c, maps.Clone(p.Units.Members)
+		p.source = c
+		p.members = maps.Clone(p.Units.Members)
 		p.all = checker.DataOrders(c, p.members)
 	}
 
@@ -275,7 +276,8 @@ func (p *localDataPart) write(found map[string]agreed.LocalData, ended []string)
 
 // guardRelease looks once more, because many services save their data only when they stop.
 func (p *localDataPart) guardRelease(proceed func(objection string)) (delays bool) {
-	orders, term := withLastRun(p.ofMaster()), p.inSync.term()
+	orders := withLastRun(p.ofMaster())
+	term := p.inSync.term()
 	if len(orders) == 0 {
 		return false
 	}
@@ -285,7 +287,8 @@ func (p *localDataPart) guardRelease(proceed func(objection string)) (delays boo
 		results, err := checker.LookAtData(ctx, p.dial, p.Units, orders)
 
 		return func() {
-			last.writeUntil, last.err = p.Clock().Add(lastLookTimeout), err
+			last.writeUntil = p.Clock().Add(lastLookTimeout)
+			last.err = err
 			for i := 0; i < len(results) && term == p.inSync.term(); i++ {
 				p.note(orders[i], results[i])
 			}
@@ -360,7 +363,8 @@ func (p *localDataPart) held() (list []levels.Problem) {
 		record, isNew := records[unit]
 		nodes := []levels.NodeID{p.Self()}
 		if !isNew {
-			record, nodes = stored.LocalData[unit], stored.InSync[agreed.LocalSet(unit)].Nodes()
+			nodes = stored.InSync[agreed.LocalSet(unit)].Nodes()
+			record = stored.LocalData[unit]
 		}
 		switch {
 		case len(nodes) == 0 || record.IsOptional:

@@ -62,7 +62,9 @@ func (f *Feature) handleReplicas(ctx context.Context, from levels.NodeID, reques
 		}
 		for i := range reports {
 			r := &reports[i]
-			r.LagBytes, r.State, r.Obstacle = max(r.LagBytes, levels.LagUnknown), text(r.State), text(r.Obstacle)
+			r.LagBytes = max(r.LagBytes, levels.LagUnknown)
+			r.State = text(r.State)
+			r.Obstacle = text(r.Obstacle)
 			r.Freshness = levels.Freshness(text(string(r.Freshness)))
 		}
 	}
@@ -99,7 +101,8 @@ func (p *replicaPart) set(source clusterview.ReplicaSource, reports []levels.Rep
 
 		return
 	}
-	p.reports[source], p.expiry[source] = reports, p.Clock().Add(replicaLifetime)
+	p.reports[source] = reports
+	p.expiry[source] = p.Clock().Add(replicaLifetime)
 }
 
 // replace sets all reports of another node.
@@ -138,7 +141,8 @@ func (p *replicaPart) all() map[clusterview.ReplicaSource][]levels.ReplicaReport
 }
 
 func (p *replicaPart) own() map[string][]levels.ReplicaReport {
-	own, self := map[string][]levels.ReplicaReport{}, p.Self()
+	own := map[string][]levels.ReplicaReport{}
+	self := p.Self()
 	for source, reports := range p.all() {
 		if source.Node == self {
 			own[source.Component] = reports
@@ -181,7 +185,8 @@ func (p *replicaPart) follow(now levels.Instant) {
 	if now < p.sendDeadline() {
 		return
 	}
-	p.sentAt, p.hasChanged = now, false
+	p.sentAt = now
+	p.hasChanged = false
 	own := p.own()
 	p.Tasks.Call(tasks.Call{Name: callReplicas, Timeout: replicaMinInterval}, func(ctx context.Context) error {
 		if cluster, err := p.Roster.Fetch(ctx); err == nil { // errors do not matter, because the next request replaces this one
@@ -201,7 +206,8 @@ func fittingReplicas(reports map[string][]levels.ReplicaReport) replicasRequest 
 	short := map[string][]levels.ReplicaReport{}
 	for component, list := range reports {
 		for _, r := range list {
-			r.State, r.Obstacle = "", peer.Clean(r.Obstacle[:min(len(r.Obstacle), keptObstacle)])
+			r.State = ""
+			r.Obstacle = peer.Clean(r.Obstacle[:min(len(r.Obstacle), keptObstacle)])
 			short[component] = append(short[component], r)
 		}
 	}

@@ -30,7 +30,9 @@ type Feature struct {
 // New adds the feature. Without dial, it does not observe what services write.
 func New(h *host.Host, saved port.Store, dial checker.Dialer) *Feature {
 	f := &Feature{Host: h}
-	f.inSync.Feature, f.replicas.Feature, f.standby.Feature = f, f, f
+	f.inSync.Feature = f
+	f.replicas.Feature = f
+	f.standby.Feature = f
 	f.replicas.reports = map[clusterview.ReplicaSource][]levels.ReplicaReport{}
 	f.replicas.expiry = map[clusterview.ReplicaSource]levels.Instant{}
 	f.replicas.boots = map[levels.NodeID]string{}
@@ -57,7 +59,8 @@ func (f *Feature) describe(report *host.Report) {
 	report.Replication = f.replicas.replication(report.Nodes)
 	for i := range report.Replication {
 		view := &report.Replication[i]
-		view.Voter, view.RestoredMaster = fmt.Sprintf("%016x", uint64(f.inSync.self().Voter)), f.Election.Machine.Restore().HasLed
+		view.Voter = fmt.Sprintf("%016x", uint64(f.inSync.self().Voter))
+		view.RestoredMaster = f.Election.Machine.Restore().HasLed
 	}
 }
 
@@ -67,7 +70,8 @@ func (f *Feature) annotate(cluster *roster.Cluster) {
 	replication := f.replicas.replication(nodes)
 	for i := range nodes {
 		node := &cluster.Nodes[i]
-		node.OutOfSync, node.Shown.OutOfSync = nodes[i].OutOfSync, nodes[i].OutOfSync
+		node.OutOfSync = nodes[i].OutOfSync
+		node.Shown.OutOfSync = nodes[i].OutOfSync
 		node.HasReplica = len(node.OutOfSync) > 0 && f.replicas.isCatchingUp(nodes[i])
 		node.ReplicaObstacles = clusterview.ReplicaObstacles(replication, node.Node)
 	}

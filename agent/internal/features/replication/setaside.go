@@ -42,7 +42,8 @@ type setAsideReport struct {
 
 // ReportSetAside is agent.Agent.ReportSetAside.
 func (f *Feature) ReportSetAside(ctx context.Context, component string, list []levels.SetAside) error {
-	p, request := &f.setAside, setAsideRequest{component, list}
+	p := &f.setAside
+	request := setAsideRequest{component, list}
 
 	return f.Tasks.Try(ctx, func() error {
 		hasChanged, err := p.set(p.Self(), request)
@@ -63,7 +64,8 @@ func (p *setAsidePart) handle(ctx context.Context, from levels.NodeID, request s
 }
 
 func (p *setAsidePart) set(node levels.NodeID, request setAsideRequest) (hasChanged bool, _ error) {
-	source, others := clusterview.ReplicaSource{Node: node, Component: request.Component}, 0
+	source := clusterview.ReplicaSource{Node: node, Component: request.Component}
+	others := 0
 	for other := range p.reports {
 		if other.Node == node && other != source {
 			others++
@@ -78,11 +80,14 @@ func (p *setAsidePart) set(node levels.NodeID, request setAsideRequest) (hasChan
 	list := slices.Clone(request.List)
 	for i := range list {
 		data := &list[i]
-		data.Node, data.Component = node, request.Component
-		data.Path, data.Reason = text(data.Path, levels.MaxSetAsidePath), text(data.Reason, levels.MaxReplicaText)
+		data.Node = node
+		data.Component = request.Component
+		data.Path = text(data.Path, levels.MaxSetAsidePath)
+		data.Reason = text(data.Reason, levels.MaxReplicaText)
 	}
 	hasChanged = !slices.Equal(list, p.reports[source].list)
-	if p.reports[source] = (setAsideReport{list, p.Clock().Add(replicaLifetime)}); len(list) == 0 {
+	p.reports[source] = (setAsideReport{list, p.Clock().Add(replicaLifetime)})
+	if len(list) == 0 {
 		delete(p.reports, source)
 	}
 	if hasChanged {

@@ -80,7 +80,8 @@ func (p *standbyPart) follow(now levels.Instant) {
 		}
 	}
 	if !maps.Equal(verdicts, p.verdicts) {
-		p.verdicts, p.replicas.hasChanged = verdicts, true
+		p.verdicts = verdicts
+		p.replicas.hasChanged = true
 		p.Publisher.NoteChange(true)
 	}
 }
@@ -110,7 +111,8 @@ func (p *standbyPart) describe(report *host.Report) {
 		s := &report.Services[i]
 		if s.Kind == levels.ServiceAddress && s.Target.Group == levels.RoleVice.String() && s.State == levels.ServiceRunning &&
 			p.hold().Blocks != 0 {
-			s.State, s.Reason = levels.ServiceStopped, "the data of the vice are too old for readers"
+			s.State = levels.ServiceStopped
+			s.Reason = "the data of the vice are too old for readers"
 		}
 	}
 }
@@ -120,9 +122,11 @@ func (p *standbyPart) mark(component string, reports []levels.ReplicaReport) []l
 	reports = slices.Clone(reports)
 	i := slices.IndexFunc(reports, func(r levels.ReplicaReport) bool { return r.Node == p.Self() })
 	if i < 0 {
-		i, reports = len(reports), append(reports, levels.ReplicaReport{Node: p.Self(), LagBytes: levels.LagUnknown})
+		i = len(reports)
+		reports = append(reports, levels.ReplicaReport{Node: p.Self(), LagBytes: levels.LagUnknown})
 	}
-	reports[i].Freshness, reports[i].IsExcluded = p.verdicts[component].freshness, p.verdicts[component].isExcluded
+	reports[i].Freshness = p.verdicts[component].freshness
+	reports[i].IsExcluded = p.verdicts[component].isExcluded
 
 	return reports
 }

@@ -92,14 +92,16 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request startRequ
 
 // begin answers a request, or starts a task that does. The task outlasts a requester that has gone.
 func (f *Feature) begin(requester context.Context, request startRequest, reply chan<- error) {
-	services, user := f.Levels.Services(), ""
+	services := f.Levels.Services()
+	user := ""
 	at := slices.IndexFunc(services, func(s levels.ServiceView) bool { return s.Unit == request.Unit && s.Wanted })
 	isWanted := at >= 0
 	if isWanted {
 		user = f.Config().StorageUser(request.Unit, services[at].Target)
 	}
 	_, isRunning := f.Levels.Expects(request.Unit)
-	what, do := "start", f.start
+	what := "start"
+	do := f.start
 	switch {
 	case f.View.Run != nil && (isRunning || !isWanted), f.View.Syncing, f.Facts.Restarting != "", f.Facts.IsReloading.Load():
 		reply <- fmt.Errorf("%w: %s is starting or stopping units; repeat the command when that has ended", levels.ErrBusy, f.Self())
@@ -119,7 +121,9 @@ func (f *Feature) begin(requester context.Context, request startRequest, reply c
 
 		return
 	case isRunning:
-		what, do, f.Facts.Restarting = "restart", f.restart, request.Unit
+		what = "restart"
+		do = f.restart
+		f.Facts.Restarting = request.Unit
 		f.Push(machine.InterruptionObserved{Active: true, Units: []string{request.Unit}})
 	}
 	f.LogRun(requester, what+" of a unit", "unit", request.Unit)

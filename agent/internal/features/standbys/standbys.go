@@ -74,7 +74,8 @@ func (f *feature) follow(now levels.Instant) {
 
 // subjects returns the nodes that this one watches. A follower also watches its own state.
 func (f *feature) subjects(seen *election.View, canProbe bool) (list []standby.Subject) {
-	c, isWatched := f.Config(), map[levels.NodeID]bool{}
+	c := f.Config()
+	isWatched := map[levels.NodeID]bool{}
 	for i := range c.Nodes {
 		isWatched[c.Nodes[i].Name] = c.Nodes[i].Vote || c.Nodes[i].Eligible
 	}

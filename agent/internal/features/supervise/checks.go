@@ -82,7 +82,8 @@ func (p *checkPart) follow(now levels.Instant) {
 	for _, check := range p.tracked {
 		p.compareSilence(now, check)
 		p.notePassed(check)
-		if p.updateOrder(check); check.order.ID != 0 {
+		p.updateOrder(check)
+		if check.order.ID != 0 {
 			ids = append(ids, check.order.ID)
 		}
 	}
@@ -99,9 +100,13 @@ func (p *checkPart) follow(now levels.Instant) {
 
 // track replaces the checks. One that has not changed keeps its state, also through a restart of the agent.
 func (p *checkPart) track(c *config.Config) {
-	before, isFirst := p.tracked, p.source == nil
-	if p.source, p.tracked = c, nil; isFirst {
-		p.observed, p.health = p.View.Checks, p.View.NodeHealth
+	before := p.tracked
+	isFirst := p.source == nil
+	p.source = c
+	p.tracked = nil
+	if isFirst {
+		p.observed = p.View.Checks
+		p.health = p.View.NodeHealth
 	}
 	for _, check := range c.NodeChecks() {
 		next := &trackedCheck{order: checkwire.Order{Check: check}, target: check.PublicTarget(), digest: digestOf(check)}
@@ -127,18 +132,24 @@ func (p *checkPart) track(c *config.Config) {
 // updateOrder gives a check a new ID each time that it begins to run, so that earlier results do not count.
 func (p *checkPart) updateOrder(check *trackedCheck) {
 	isMember, mustRun := checker.MustRun(p.Units, check.order.Check, p.source)
-	settings, unit := &p.source.Levels, check.order.Check.Unit
+	settings := &p.source.Levels
+	unit := check.order.Check.Unit
 	hasStartPeriod := settings.Recovery.Checks[check.order.Check.Name].HasStartPeriod
 	isCompared := mustRun && !hasStartPeriod && p.Levels.RunsOnAllNodes(unit)
 	if isResting := isMember && unit == p.Facts.Restarting; isResting != check.isResting {
-		check.isResting, check.order.ID, check.result = isResting, 0, checkwire.Result{}
+		check.isResting = isResting
+		check.order.ID = 0
+		check.result = checkwire.Result{}
 	}
 	switch {
 	case !mustRun, check.isResting && !isCompared:
-		check.order.ID, check.result = 0, checkwire.Result{State: levels.CheckIdle}
+		check.order.ID = 0
+		check.result = checkwire.Result{State: levels.CheckIdle}
 	case check.order.ID == 0 || check.order.IsMember != isMember || check.order.IsCompared != isCompared:
 		p.lastID++
-		check.order.ID, check.order.IsMember, check.order.IsCompared = p.lastID, isMember, isCompared
+		check.order.ID = p.lastID
+		check.order.IsMember = isMember
+		check.order.IsCompared = isCompared
 		check.order.StartTimeout = 0
 		if !hasStartPeriod {
 			check.order.StartTimeout = p.Levels.StartTimeout(unit)
@@ -152,9 +163,12 @@ func (p *checkPart) updateOrder(check *trackedCheck) {
 func (p *checkPart) request() (request checkwire.Request) {
 	for _, check := range p.tracked {
 		if order := check.order; order.ID != 0 {
-			order.State, order.Output = check.result.State, check.result.Output
-			order.Failure, order.SinceStart = check.result.Failure, check.result.SinceStart
-			order.IsOccupied, order.StopTime = check.result.IsOccupied, check.result.StopTime
+			order.State = check.result.State
+			order.Output = check.result.Output
+			order.Failure = check.result.Failure
+			order.SinceStart = check.result.SinceStart
+			order.IsOccupied = check.result.IsOccupied
+			order.StopTime = check.result.StopTime
 			request.Orders = append(request.Orders, order)
 		}
 	}
@@ -179,11 +193,14 @@ func (p *checkPart) connect(isNeeded bool) {
 	case isNeeded && p.requests == nil:
 		ctx, cancel := context.WithCancel(p.Tasks.Context())
 		requests := make(chan checkwire.Request, 1)
-		p.requests, p.disconnect = requests, cancel
+		p.requests = requests
+		p.disconnect = cancel
 		p.Tasks.Go(func(context.Context) { p.keepConnected(ctx, requests) })
 	case !isNeeded && p.requests != nil:
 		p.disconnect()
-		p.requests, p.disconnect, p.hasCheckerFailed = nil, nil, false
+		p.requests = nil
+		p.disconnect = nil
+		p.hasCheckerFailed = false
 		p.Problems.Clear("checker")
 	}
 }
@@ -207,7 +224,8 @@ func (p *checkPart) keepConnected(ctx context.Context, requests chan checkwire.R
 		if time.Since(began) > 2*maxCheckerDelay {
 			delay = checker.RetryDelay
 		}
-		if session.Observe(nil, err); !async.Sleep(ctx, delay) {
+		session.Observe(nil, err)
+		if !async.Sleep(ctx, delay) {
 			return
 		}
 	}
@@ -222,9 +240,14 @@ func (p *checkPart) applyReport(results []checkwire.Result, failure error) {
 		switch {
 		case check.order.ID == 0:
 		case failure != nil:
-			check.result.State, check.result.Output = levels.CheckUnknown, checkwire.Service+" does not answer"
-			check.result.Failures, check.result.Failure, check.result.SinceStart = 0, "", false
-			check.result.IsOccupied, check.result.StopTime, check.result.IsNotServing = false, 0, false
+			check.result.State = levels.CheckUnknown
+			check.result.Output = checkwire.Service + " does not answer"
+			check.result.Failures = 0
+			check.result.Failure = ""
+			check.result.SinceStart = false
+			check.result.IsOccupied = false
+			check.result.StopTime = 0
+			check.result.IsNotServing = false
 		case i >= 0 && check.isResting:
 			check.result = checkwire.Result{State: levels.CheckIdle, IsNotServing: results[i].IsNotServing}
 		case i >= 0:
@@ -237,7 +260,8 @@ func (p *checkPart) applyReport(results []checkwire.Result, failure error) {
 func (p *checkPart) publish(now levels.Instant) {
 	views := make([]levels.CheckView, len(p.tracked))
 	for i, tracked := range p.tracked {
-		check, result := tracked.order.Check, tracked.result
+		check := tracked.order.Check
+		result := tracked.result
 		views[i] = levels.CheckView{
 			Name: check.Name, Kind: check.Kind, Target: cmp.Or(result.Interface, tracked.target), Unit: check.Unit,
 			State: result.State, Failures: result.Failures, Output: result.Output, Failure: result.Failure, Untested: result.Untested,
@@ -254,7 +278,9 @@ func (p *checkPart) publish(now levels.Instant) {
 	for i, view := range views[:len(p.tracked)] {
 		p.logChange(now, p.tracked[i], view)
 	}
-	p.observed, p.health, p.isObserved = views, node.NodeHealth, true
+	p.observed = views
+	p.health = node.NodeHealth
+	p.isObserved = true
 	p.Push(machine.ChecksObserved{Checks: slices.Clone(views), NodeHealth: node.NodeHealth})
 }
 
@@ -265,7 +291,8 @@ func (p *checkPart) ofOtherGroups() (node machine.ChecksObserved) {
 	}
 	for _, m := range p.Family.Members() {
 		if status := m.Status(); status != nil && status.Role == levels.RoleMaster && len(p.source.OfNode.Units) > 0 {
-			if node.NodeHealth.HasClients = true; status.Recovery.SharedWith != "" {
+			node.NodeHealth.HasClients = true
+			if status.Recovery.SharedWith != "" {
 				node.NodeHealth.Followed = append(node.NodeHealth.Followed, status.Recovery.SharedFault.Name)
 			}
 		}
@@ -297,10 +324,12 @@ func (p *checkPart) logChange(now levels.Instant, check *trackedCheck, view leve
 	}
 	check.hasLoggedFailure = isFailing
 	if now.Sub(check.windowStart) >= checkMessageWindow {
-		check.windowStart, check.messages = now, 0
+		check.windowStart = now
+		check.messages = 0
 	}
 	fields := []any{"check", view.Name, "kind", view.Kind, "target", view.Target, "unit", view.Unit}
-	switch check.messages++; {
+	check.messages++
+	switch {
 	case check.messages > maxCheckMessages:
 	case check.messages == maxCheckMessages:
 		p.Journal.Log(journal.CheckFlapping, fields...)

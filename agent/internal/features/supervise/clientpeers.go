@@ -94,7 +94,8 @@ func (r *portsRound) ask(ctx context.Context, nodes []levels.NodeView) {
 	for i, node := range nodes {
 		for _, target := range r.request.Targets {
 			if test, isTested := answers[i].Tests[target]; isTested {
-				test.Node, test.Failure = node.Node, peer.Clean(test.Failure)
+				test.Node = node.Node
+				test.Failure = peer.Clean(test.Failure)
 				r.tests[target] = append(r.tests[target], test)
 			}
 		}
@@ -223,7 +224,8 @@ func testPorts(attempts *checker.Attempts, ports []clientPort) (map[netip.AddrPo
 	}
 	for i, result := range results {
 		if result.State == levels.CheckPassing {
-			linked, connects = append(linked, ports[i].target), append(connects, connectCheck(ports[i].target))
+			linked = append(linked, ports[i].target)
+			connects = append(connects, connectCheck(ports[i].target))
 		}
 	}
 	if results, err = attempts.Run(connects...); err != nil {
@@ -231,7 +233,8 @@ func testPorts(attempts *checker.Attempts, ports []clientPort) (map[netip.AddrPo
 	}
 	tests := map[netip.AddrPort]reach.Test{}
 	for i, result := range results {
-		if tests[linked[i]] = (reach.Test{Failure: result.Output}); result.State != levels.CheckPassing {
+		tests[linked[i]] = (reach.Test{Failure: result.Output})
+		if result.State != levels.CheckPassing {
 			failed = append(failed, linked[i])
 			pings = append(pings, config.HealthCheck{Kind: config.CheckPing, Target: linked[i].Addr().String(), Timeout: portTimeout})
 		}

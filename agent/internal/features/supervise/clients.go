@@ -58,7 +58,8 @@ type clientPort struct {
 }
 
 func (p *clientPart) add(f *feature) {
-	p.feature, p.verdicts = f, map[netip.AddrPort]*reach.Verdict{}
+	p.feature = f
+	p.verdicts = map[netip.AddrPort]*reach.Verdict{}
 	p.test = peer.Register(f.Peers, peer.Spec{Name: "test-ports", Access: peer.Members(), Timeout: portsCallTimeout}, p.handleTest)
 	f.Add(host.Hooks{Follow: p.follow, Deadline: p.deadline, Hold: p.hold, Describe: p.describe})
 }
@@ -88,7 +89,9 @@ func clientPorts(c *config.Config) (ports []clientPort) {
 
 func (p *clientPart) configure(c *config.Config) {
 	before := p.records
-	p.source, p.ports, p.records = c, clientPorts(c), map[netip.AddrPort]*reach.Record{}
+	p.source = c
+	p.ports = clientPorts(c)
+	p.records = map[netip.AddrPort]*reach.Record{}
 	for _, port := range p.ports {
 		p.records[port.target] = cmp.Or(before[port.target], &reach.Record{})
 	}
@@ -127,7 +130,8 @@ func (p *clientPart) follow(now levels.Instant) {
 		if !p.isServed(p.View, port) {
 			delete(p.verdicts, port.target)
 		} else if p.verdicts[port.target] == nil {
-			p.verdicts[port.target], p.dueAt = &reach.Verdict{}, now
+			p.verdicts[port.target] = &reach.Verdict{}
+			p.dueAt = now
 		}
 	}
 	if now >= p.deadline() {
@@ -136,7 +140,8 @@ func (p *clientPart) follow(now levels.Instant) {
 }
 
 func (p *clientPart) startRound() {
-	asked, begin := maps.Clone(p.verdicts), p.Clock()
+	asked := maps.Clone(p.verdicts)
+	begin := p.Clock()
 	round := &portsRound{
 		clientPart: p, testers: p.selectTesters(), tests: map[netip.AddrPort][]reach.Test{},
 		followsFailure: slices.ContainsFunc(slices.Collect(maps.Values(asked)), (*reach.Verdict).IsCounting),
@@ -144,14 +149,16 @@ func (p *clientPart) startRound() {
 	}
 	for _, port := range p.ports {
 		if asked[port.target] != nil {
-			round.ports, round.wasOpen[port.target] = append(round.ports, port), p.records[port.target].WasOpen()
+			round.ports = append(round.ports, port)
+			round.wasOpen[port.target] = p.records[port.target].WasOpen()
 		}
 	}
 	p.isRunning = true
 	p.Tasks.Go(func(ctx context.Context) {
 		round.run(ctx)
 		p.Tasks.Send(ctx, func() {
-			p.isRunning, p.dueAt = false, p.Clock().Add(portInterval)
+			p.isRunning = false
+			p.dueAt = p.Clock().Add(portInterval)
 			for target, verdict := range p.verdicts {
 				if asked[target] == verdict && isReadyMaster(p.View) {
 					verdict.Step(p.term, round.tests[target], p.records[target])
@@ -247,7 +254,8 @@ func (p *clientPart) describe(report *host.Report) {
 			continue
 		}
 		view := p.view(port)
-		if report.ClientProbes = append(report.ClientProbes, view); view.State == levels.CheckFailing {
+		report.ClientProbes = append(report.ClientProbes, view)
+		if view.State == levels.CheckFailing {
 			put(p.kindOf(port), report.Node, port.unit, view.Output)
 		}
 	}

@@ -31,7 +31,8 @@ func (p *conditionPart) joinResync(query *resync.Query) host.Resync {
 }
 
 func (p *conditionPart) keep(marker string, isAlone bool) {
-	files, keptFor := p.Role.Files(), p.keptFor
+	files := p.Role.Files()
+	keptFor := p.keptFor
 	call := tasks.Call{Name: callConditions, Timeout: p.Units.ReloadTimeout(), Then: func(error) { p.keptFor = keptFor }}
 	p.Tasks.Call(call, func(context.Context) (err error) {
 		keptFor, err = files.KeepConditions(marker, isAlone, keptFor)

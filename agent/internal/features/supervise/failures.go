@@ -123,7 +123,8 @@ func (p *failurePart) add(f *feature) {
 
 // take moves the texts of the two services out of those that units have reported.
 func (p *failurePart) take(reported map[string]string) {
-	p.own.Hooks, p.own.Routes = peer.Clean(reported[names.UnitOf(p.Group, names.HooksUnit)]), peer.Clean(reported[names.RoutesUnit])
+	p.own.Hooks = peer.Clean(reported[names.UnitOf(p.Group, names.HooksUnit)])
+	p.own.Routes = peer.Clean(reported[names.RoutesUnit])
 	delete(reported, names.UnitOf(p.Group, names.HooksUnit))
 	delete(reported, names.RoutesUnit)
 }

@@ -46,6 +46,9 @@ func (p *isolatePart) follow(query *resync.Query, agentStays bool) {
 		len(p.View.LostTargets) < len(query.Lost): // a sync starts what the levels know as lost
 		p.Resync.Within(resync.BusyInterval)
 	default:
-		p.PushThen(machine.SyncRequested{}, func(err error) { p.isDue, p.isHandled = err != nil, err == nil })
+		p.PushThen(machine.SyncRequested{}, func(err error) {
+			p.isDue = err != nil
+			p.isHandled = err == nil
+		})
 	}
 }

@@ -47,7 +47,8 @@ func (p *listenerPart) follow(now levels.Instant) {
 	if now < p.deadline() {
 		return
 	}
-	if p.dueAt = now.Add(portInterval); p.strays.mayChangeRole() {
+	p.dueAt = now.Add(portInterval)
+	if p.strays.mayChangeRole() {
 		p.dueAt = now.Add(resync.BusyInterval)
 
 		return
@@ -69,7 +70,8 @@ func (p *listenerPart) follow(now levels.Instant) {
 		found, err := p.find(ctx, checks, owners)
 
 		return func() {
-			if p.isRunning = false; err == nil && !p.strays.mayChangeRole() { // the checks report a checker that fails
+			p.isRunning = false
+			if err == nil && !p.strays.mayChangeRole() { // the checks report a checker that fails
 				p.Facts.TakenPorts = found
 			}
 		}

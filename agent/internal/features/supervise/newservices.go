@@ -72,7 +72,8 @@ func (p *newServicePart) follow(now levels.Instant) {
 		p.Push(machine.NewServicesObserved{Units: units})
 	}
 	if now >= p.deadline() {
-		added, obsolete := slices.Clone(p.added), p.obsolete()
+		added := slices.Clone(p.added)
+		obsolete := p.obsolete()
 		p.writer.Write(func(next *agreed.State) error { return next.ChangeNewServices(added, obsolete) })
 	}
 }

@@ -17,7 +17,13 @@ import (
 
 // digestOf identifies what a check asks, but not how often.
 func digestOf(check config.HealthCheck) string {
-	check.Name, check.Interval, check.Fall, check.Rise, check.StartPeriod, check.Wait, check.PassesOnOne = "", 0, 0, 0, 0, false, false
+	check.Name = ""
+	check.Interval = 0
+	check.Fall = 0
+	check.Rise = 0
+	check.StartPeriod = 0
+	check.Wait = false
+	check.PassesOnOne = false
 	text, _ := json.Marshal(check) // the type has no value that JSON lacks
 	sum := sha256.Sum256(text)
 
@@ -40,8 +46,10 @@ func (p *checkPart) notePassed(check *trackedCheck) {
 	if check.order.HasPassed || !isPassing && !p.isRecorded(check) {
 		return
 	}
-	if check.order.HasPassed = true; !isPassing && check.order.Check.Unit != "" {
-		check.order.ID, check.result.State = 0, ""
+	check.order.HasPassed = true
+	if !isPassing && check.order.Check.Unit != "" {
+		check.order.ID = 0
+		check.result.State = ""
 	}
 }
 

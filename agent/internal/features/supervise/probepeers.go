@@ -96,7 +96,9 @@ func (p *probePart) resourceGate(order machine.StartUnits) func(context.Context)
 	g := &startGate{feature: p.feature, target: order.Target, term: p.Role.Decision().Term}
 	for _, r := range p.roleResources() {
 		if r.Target == order.Target && (len(order.Units) == 0 || slices.Contains(order.Units, r.Unit())) {
-			g.names, g.units, g.limit = append(g.names, r.Name), append(g.units, r.Unit()), max(g.limit, p.Levels.StartTimeout(r.Unit()))
+			g.names = append(g.names, r.Name)
+			g.units = append(g.units, r.Unit())
+			g.limit = max(g.limit, p.Levels.StartTimeout(r.Unit()))
 			p.applyProbe(r, p.results[r.Name]) // with the role, it is no longer a stray
 		}
 	}
@@ -143,7 +145,8 @@ func (g *startGate) wait(ctx context.Context) error {
 
 // waitForNode asks a node until it has no obstacle. A node that does not answer keeps its obstacles while it is heard.
 func (g *startGate) waitForNode(ctx context.Context, node levels.NodeID, request probeRequest) error {
-	topic, begin := fmt.Sprint("start gate ", g.target, " ", node), time.Now()
+	topic := fmt.Sprint("start gate ", g.target, " ", node)
+	begin := time.Now()
 	defer func() {
 		ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), probeCallTimeout)
 		defer cancel()
@@ -192,7 +195,8 @@ func (g *startGate) inLoop(ctx context.Context, do func()) error {
 
 	return g.Tasks.Try(ctx, func() error {
 		do()
-		run, isMaster := g.View.Run, role == levels.RoleMaster
+		run := g.View.Run
+		isMaster := role == levels.RoleMaster
 		isEnding := run != nil && (run.Sequence == levels.Shut || run.Sequence == levels.Demote && (isMaster || g.Role.Decision().Role != role))
 		outdated := g.Election.RequireLease(isMaster, "start "+g.target.String())
 		if isEnding || !g.Levels.MayRunUnitsOf(role) || isMaster && g.Role.Decision().Term != g.term {

@@ -105,7 +105,8 @@ func hasResource(resources []config.Resource, name string) bool {
 }
 
 func (p *probePart) endRound() {
-	p.ended, p.interval = p.begun, min(max(2*p.interval, resync.ProblemInterval), resync.IdleInterval)
+	p.ended = p.begun
+	p.interval = min(max(2*p.interval, resync.ProblemInterval), resync.IdleInterval)
 	if len(p.strayNames()) > 0 {
 		p.interval = resync.ProblemInterval
 	}
@@ -168,7 +169,9 @@ func (p *probePart) beginEviction(r config.Resource) bool {
 
 func (p *probePart) applyProbe(r config.Resource, result probeResult) {
 	if before := p.results[r.Name]; before.mayRun && (result.mayRun || result.err != nil) {
-		result.mayRun, result.doubt, result.isStopLogged = true, cmp.Or(result.doubt, before.doubt), before.isStopLogged
+		result.mayRun = true
+		result.doubt = cmp.Or(result.doubt, before.doubt)
+		result.isStopLogged = before.isStopLogged
 	}
 	if p.hasRoleOf(r) {
 		result = probeResult{}
@@ -184,7 +187,8 @@ func (p *probePart) applyProbe(r config.Resource, result probeResult) {
 		problem = levels.NewProblem(levels.ProblemProbeFailed,
 			fmt.Sprintf("resource %s cannot be probed, so it could run here unnoticed: %s", r.Name, peer.Clean(result.err.Error())))
 	}
-	if p.Problems.Clear("probe " + r.Name); problem.Text != "" {
+	p.Problems.Clear("probe " + r.Name)
+	if problem.Text != "" {
 		p.Problems.Put("probe "+r.Name, problem.WithUnit(r.Unit()))
 	}
 }

@@ -55,7 +55,8 @@ func (p *serverPart) deadline() levels.Instant {
 }
 
 func (p *serverPart) follow(now levels.Instant) {
-	if p.known = p.Register.Stored().Servers; now >= p.deadline() {
+	p.known = p.Register.Stored().Servers
+	if now >= p.deadline() {
 		added, removed := p.changes()
 		p.writer.Write(func(next *agreed.State) error { return next.ChangeServers(added, removed) })
 	}

@@ -17,7 +17,8 @@ func (p *checkPart) compareSilence(now levels.Instant, check *trackedCheck) {
 	case !result.HasLostAnswers || result.State == levels.CheckUnknown:
 		check.failsAt = 0
 	case check.failsAt != 0 && now >= check.failsAt:
-		result.State, result.Untested = levels.CheckFailing, false
+		result.State = levels.CheckFailing
+		result.Untested = false
 		result.Output = "there is a carrier, but only other nodes get answers; check the switch port and its VLAN"
 	case len(p.Roster.Cluster().Others(isAnswered)) == 0:
 		check.failsAt = 0

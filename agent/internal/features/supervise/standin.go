@@ -24,7 +24,8 @@ func (p *checkPart) noteStandIn() {
 func (p *checkPart) holdForStandIn() (hold mastership.Hold) {
 	if !p.isStandInStopped {
 		if !p.hasCheckerFailed && slices.ContainsFunc(p.tracked, isUnreadStandIn) {
-			hold.Blocks, hold.Wait = mastership.Start, "first checks whether its keepalived was stopped"
+			hold.Blocks = mastership.Start
+			hold.Wait = "first checks whether its keepalived was stopped"
 		}
 
 		return hold

@@ -46,7 +46,8 @@ type feature struct {
 // Add adds the feature. Without dial, no check runs.
 func Add(h *host.Host, dial checker.Dialer) {
 	f := &feature{Host: h, dial: dial}
-	f.strays.feature, f.checks.feature = f, f
+	f.strays.feature = f
+	f.checks.feature = f
 	f.checks.writer = h.Register.NewKeeper("passed checks", register.RetryInterval)
 	f.added = newServicePart{feature: f, writer: h.Register.NewKeeper("new services", register.RetryInterval)}
 	f.probes = probePart{feature: f, results: map[string]probeResult{}, requests: map[levels.NodeID]peerProbe{}}
@@ -87,7 +88,8 @@ func (f *feature) joinResync(query *resync.Query) host.Resync {
 			f.Problems.ApplyUnstartable(query.Unstartable)
 			f.failures.take(query.Reported)
 			f.failures.takeUnanswered(query.Unanswered)
-			f.reported, f.sliceUses = query.Reported, query.SliceUses
+			f.reported = query.Reported
+			f.sliceUses = query.SliceUses
 			f.failures.own.EmptySlice, _ = lists.Find(f.sliceUses, func(use serviceunit.SliceUse) bool { return use.IsOverdue })
 			f.Problems.ApplyReported(withoutHealthyMonitors(query.Reported))
 			f.strays.apply(query, len(f.Queue) > 0 || f.Facts.StopsServices)
@@ -105,7 +107,8 @@ func (f *feature) describeAddresses(report *host.Report) {
 		}
 		ip, _ := netip.ParsePrefix(s.Name)
 		if reason := addressunit.Missing(f.reported[s.Unit], ip.Addr()); reason != "" {
-			s.State, s.Reason = levels.ServiceFailed, reason
+			s.State = levels.ServiceFailed
+			s.Reason = reason
 		}
 	}
 }
@@ -117,9 +120,11 @@ func (f *feature) describeSlices(report *host.Report) {
 		switch {
 		case s == nil, s.State != levels.ServiceRunning:
 		case use.IsOverdue:
-			s.State, s.Reason = levels.ServiceFailed, fmt.Sprintf(advice.SliceHasNoProcess, use.Slice)
+			s.State = levels.ServiceFailed
+			s.Reason = fmt.Sprintf(advice.SliceHasNoProcess, use.Slice)
 		case use.IsEmpty:
-			s.State, s.Reason = levels.ServiceStarting, ""
+			s.State = levels.ServiceStarting
+			s.Reason = ""
 		}
 	}
 }

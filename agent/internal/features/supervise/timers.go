@@ -108,13 +108,17 @@ func (p *timerPart) follow(now levels.Instant) {
 
 // watch waits for a change of the stamps.
 func (p *timerPart) watch(timers []string) {
-	known, seen, found := p.agreedRuns(timers), p.seen, p.seen
+	known := p.agreedRuns(timers)
+	seen := p.seen
+	found := p.seen
 	ctx, cancel := context.WithTimeout(p.Tasks.Context(), stampWatchTime)
-	p.watched, p.endWatch = timers, cancel
+	p.watched = timers
+	p.endWatch = cancel
 	then := func(error) {
 		cancel()
 		p.isUnsaved = p.isUnsaved || !maps.EqualFunc(found, seen, time.Time.Equal)
-		p.seen, p.endWatch = found, nil
+		p.seen = found
+		p.endWatch = nil
 	}
 	p.Tasks.Call(tasks.Call{Name: callTimers, Timeout: stampWatchTime, Then: then}, func(context.Context) error {
 		maps.DeleteFunc(known, func(_ string, at time.Time) bool { return at.After(time.Now()) }) // each watch would change that stamp
@@ -130,7 +134,8 @@ func (p *timerPart) watch(timers []string) {
 }
 
 func (p *timerPart) save() {
-	runs, timers := p.seen, p.watched
+	runs := p.seen
+	timers := p.watched
 	var err error
 	p.writer.Run(func(ctx context.Context) {
 		_, err = p.Register.Update(ctx, func(state *agreed.State) error { return state.RecordTimerRuns(runs, timers, time.Now()) })

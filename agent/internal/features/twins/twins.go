@@ -61,12 +61,14 @@ func (f *feature) deadline() levels.Instant {
 
 func (f *feature) follow(now levels.Instant) {
 	if id := f.Election.Machine.AddressProbe(); id != f.probe {
-		if f.probe = id; id != 0 {
+		f.probe = id
+		if id != 0 {
 			f.runProbe(id)
 		}
 	}
 	if term := f.healthyTerm(); term != f.testedTerm {
-		f.testedTerm, f.testAt = term, now
+		f.testedTerm = term
+		f.testAt = now
 		f.test.Restart()
 	}
 	if now >= f.deadline() {
@@ -148,8 +150,11 @@ func (f *feature) isStranger(ctx context.Context, master levels.NodeID, result a
 
 func (f *feature) runTest() {
 	c, view := f.probed()
-	probe, term, master := f.newProbe(), f.testedTerm, view.Master
-	before, stored := f.test, f.Register.Stored().Probe
+	probe := f.newProbe()
+	term := f.testedTerm
+	master := view.Master
+	before := f.test
+	stored := f.Register.Stored().Probe
 	f.tester.Run(func(ctx context.Context) {
 		result := probe(ctx)
 		isStranger := master != f.Self() && before.IsNewUser(stored, result) && f.isStranger(ctx, master, result)
@@ -194,12 +199,16 @@ func (f *feature) describe(report *host.Report) {
 	}
 	switch veto := f.veto(); {
 	case veto != "":
-		if s.Ready, s.Why = false, veto; f.hasAddresses() {
+		s.Ready = false
+		s.Why = veto
+		if f.hasAddresses() {
 			s.Probe = levels.ProbeBlind
 		}
 	case flaw == "":
 	case !known.IsProven:
-		s.Ready, s.Why, s.Probe = false, flaw, levels.ProbeBlind
+		s.Ready = false
+		s.Why = flaw
+		s.Probe = levels.ProbeBlind
 	case f.testedTerm != 0:
 		report.Found.Set("probe", levels.ProblemProbeUnsure, flaw)
 	}

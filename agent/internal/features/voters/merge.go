@@ -70,7 +70,10 @@ func (f *Feature) MergeNode(ctx context.Context, request levels.MergeRequest) er
 	}
 	var seen election.View
 	var isMoving bool
-	if err := f.Tasks.Do(ctx, func() { seen, isMoving = f.Election.Machine.View(), f.Election.Target != 0 }); err != nil {
+	if err := f.Tasks.Do(ctx, func() {
+		seen = f.Election.Machine.View()
+		isMoving = f.Election.Target != 0
+	}); err != nil {
 		return err
 	}
 	switch {
@@ -90,11 +93,14 @@ func (f *Feature) MergeNode(ctx context.Context, request levels.MergeRequest) er
 
 // handleMerge begins to move this node. The sender gains nothing that a shutdown and a start by request would not give it.
 func (f *Feature) handleMerge(ctx context.Context, from levels.NodeID, request mergeRequest) (none struct{}, _ error) {
-	target, by := election.ClusterID(request.Cluster), fmt.Sprintf("%s on %s", peer.Clean(request.By), from)
+	target := election.ClusterID(request.Cluster)
+	by := fmt.Sprintf("%s on %s", peer.Clean(request.By), from)
 	var own, current election.ClusterID
 	var isPaused bool
 	if err := f.Tasks.Do(ctx, func() {
-		own, current, isPaused = f.Election.Machine.State().Cluster, f.Election.Target, f.Election.Machine.IsPaused()
+		own = f.Election.Machine.State().Cluster
+		current = f.Election.Target
+		isPaused = f.Election.Machine.IsPaused()
 	}); err != nil {
 		return none, err
 	}

@@ -33,7 +33,8 @@ func (f *Feature) hold() mastership.Hold {
 
 // describe completes the witness in the list of the nodes. It is alive if this node can use it.
 func (f *Feature) describe(node *levels.NodeView) {
-	own, theirs := f.Election.Machine.State(), f.seen.status
+	own := f.Election.Machine.State()
+	theirs := f.seen.status
 	isForeign := own.Cluster != 0 && theirs.Cluster != 0 && own.Cluster != theirs.Cluster
 	if f.seen.contact == witness.ContactOpen && len(own.Record.Voters) > 0 { // a follower's election may not know that it is a new voter
 		node.Vote = slices.ContainsFunc(own.Record.Voters, func(v election.Voter) bool { return v.ID == theirs.Mark.Voter })
@@ -42,15 +43,19 @@ func (f *Feature) describe(node *levels.NodeView) {
 	problem := func(why, format string, args ...any) {
 		node.Problem = problems.Of(format, args...).WithNode(node.Node)
 		node.Problem.Text = fmt.Sprintf("the witness %s at %s %s", node.Node, node.Address, node.Problem.Text)
-		node.Why, node.Trouble, node.TroubleKind = why, why, node.Problem.Kind
+		node.Why = why
+		node.Trouble = why
+		node.TroubleKind = node.Problem.Kind
 	}
-	node.Alive, node.Why = f.seen.contact == witness.ContactOpen && !isForeign, "witness: votes only"
+	node.Alive = f.seen.contact == witness.ContactOpen && !isForeign
+	node.Why = "witness: votes only"
 	switch disk := f.seen.status.Disk; {
 	case f.target.ID == "":
 		if node.Alive = f.mastersVerdict() >= liveness.Answering; !node.Alive {
 			problem("silent", advice.WitnessSilent)
 		} else if slices.ContainsFunc(own.Record.Voters, func(v election.Voter) bool { return v.Node == "" }) {
-			node.Vote, node.VotePending = true, false // without a connection, this node never learns its ID
+			node.Vote = true
+			node.VotePending = false // without a connection, this node never learns its ID
 		}
 	case f.seen.contact == witness.ContactPending:
 		problem("not seen since the agent started", advice.WitnessUnseen)

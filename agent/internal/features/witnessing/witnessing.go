@@ -61,7 +61,8 @@ func (f *Feature) takesPart(c *config.Config) bool {
 }
 
 func (f *Feature) configure() {
-	c, next := f.Config(), witness.Target{}
+	c := f.Config()
+	next := witness.Target{}
 	if f.link == nil {
 		return
 	}
@@ -74,7 +75,9 @@ func (f *Feature) configure() {
 	if next.ID != f.target.ID || next.Address != f.target.Address {
 		f.seen = observation{}
 	}
-	f.target, f.gate.Name, f.gate.Config = next, next.Hello.Witness, c.Election()
+	f.target = next
+	f.gate.Name = next.Hello.Witness
+	f.gate.Config = c.Election()
 	f.link.Configure(next)
 }
 
@@ -92,7 +95,8 @@ func (f *Feature) Is(node election.NodeID) bool {
 
 // refreshKeys gives the gate the present keys, which a rotation changes outside the loop, and reports whether there are any.
 func (f *Feature) refreshKeys() bool {
-	if f.gate.Keys = nil; f.target.ID != "" {
+	f.gate.Keys = nil
+	if f.target.ID != "" {
 		f.gate.Keys = f.link.Keys()
 	}
 
@@ -101,7 +105,8 @@ func (f *Feature) refreshKeys() bool {
 
 // Send sends a message of the election to the witness.
 func (f *Feature) Send(message election.Message) {
-	if f.last = message; f.refreshKeys() {
+	f.last = message
+	if f.refreshKeys() {
 		f.link.Send(f.gate.Outgoing(message))
 	}
 }

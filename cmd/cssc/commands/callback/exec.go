@@ -35,11 +35,13 @@ func (r *callbackRunner) run(ctx context.Context, invoked dbusapi.Invocation) er
 	if r.app.IsGroupNamed {
 		command.Env = append(command.Env, names.GroupVariable+"="+r.app.Group)
 	}
-	command.Stdout, command.Stderr = r.app.Out, stderr
+	command.Stdout = r.app.Out
+	command.Stderr = stderr
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	command.WaitDelay = pipeDrainTime
 	err = command.Start()
-	if _ = stderr.Close(); err != nil {
+	_ = stderr.Close()
+	if err != nil {
 		return err
 	}
 	ended := make(chan struct{})

@@ -38,7 +38,8 @@ func (r *hookResults) run(call *hooks.Call) {
 		r.PrintErrorf("hook %s: %s\n", call.Hook.Name, call.State)
 	}
 	finish := func(err error) {
-		if call.Finish(err); err != nil && (!isRetry || !call.IsRetry()) {
+		call.Finish(err)
+		if err != nil && (!isRetry || !call.IsRetry()) {
 			r.PrintErrorf("<4>hook %s: %s: %s\n", call.Hook.Name, call.State, cli.Printable(err.Error()))
 		}
 	}

@@ -85,7 +85,8 @@ func runHooks(ctx context.Context, a *cli.App) error {
 func awaitOldTool(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, hooks.Patience)
 	defer cancel()
-	moving, retired := filepath.Join(names.RunDir, names.MovingName), filepath.Join(names.StateDir, names.RetiredName)
+	moving := filepath.Join(names.RunDir, names.MovingName)
+	retired := filepath.Join(names.StateDir, names.RetiredName)
 	for ctx.Err() == nil && cli.Exists(moving) && !cli.Exists(retired) {
 		async.Sleep(ctx, hookInterval/10)
 	}
@@ -121,7 +122,10 @@ func observeForHooks(ctx context.Context, agent *cli.Agent, seen *hooks.Observat
 	seen.IsEnding = ctx.Err() != nil
 	if all, err := activeconfig.Load(names.RunDir, names.ConfigDir); err == nil {
 		loaded, _ := all.OfGroup(names.OwnGroup())
-		seen.Hooks, seen.Node, seen.Hash, seen.Configured = loaded.Hooks, loaded.Local.Node, loaded.Hash, loaded.Addresses
+		seen.Hooks = loaded.Hooks
+		seen.Node = loaded.Local.Node
+		seen.Hash = loaded.Hash
+		seen.Configured = loaded.Addresses
 	}
 	seen.HasRole = cli.Exists(filepath.Join(names.DirOf(names.OwnGroup(), names.RunDir), "role", levels.RoleMaster.String()))
 	if !slices.ContainsFunc(seen.Hooks, func(h config.Hook) bool { return h.Address.IsValid() }) {

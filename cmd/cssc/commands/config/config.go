@@ -132,7 +132,8 @@ func withConfigEntry(a *cli.App, cmd *cobra.Command, args []string, defaultIndex
 
 // findGeneration returns the entry of a generation, or for 0 the one at defaultIndex.
 func findGeneration(history levels.ConfigHistory, generation uint64, defaultIndex int) (levels.ConfigEntry, error) {
-	index, entries := defaultIndex, history.Entries
+	index := defaultIndex
+	entries := history.Entries
 	if generation != 0 {
 		index = slices.IndexFunc(entries, func(entry levels.ConfigEntry) bool { return entry.Generation == generation })
 	}
@@ -142,7 +143,8 @@ func findGeneration(history levels.ConfigHistory, generation uint64, defaultInde
 	case index >= 0 && index < len(entries):
 		return entries[index], nil
 	case len(entries) == 0:
-		cause, hint = noAgreedText, "the file of this node is "+names.ConfigDir+"/cssc.toml; see also: cssc status"
+		cause = noAgreedText
+		hint = "the file of this node is " + names.ConfigDir + "/cssc.toml; see also: cssc status"
 	case generation == 0:
 		cause = fmt.Sprintf("the cluster keeps no generation before %d", entries[0].Generation)
 	default:
@@ -207,7 +209,9 @@ func printConfigHistory(a *cli.App, history levels.ConfigHistory) error {
 	table := &cli.Grid{Header: []string{"GENERATION", "TIME", "BY", "REASON", "CHANGES"}}
 	var blocks strings.Builder
 	for _, entry := range history.Entries {
-		at, by, reason := "", cli.Printable(entry.By), cli.Printable(entry.Reason)
+		at := ""
+		by := cli.Printable(entry.By)
+		reason := cli.Printable(entry.Reason)
 		if !entry.At.IsZero() {
 			at = entry.At.Local().Format(time.DateTime)
 		}

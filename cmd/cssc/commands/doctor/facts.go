@@ -47,11 +47,15 @@ const (
 func facts(ctx context.Context, a *cli.App) checks.Facts {
 	facts := checks.Facts{CLI: release.Version(), Root: os.Geteuid() == 0}
 	configFacts(ctx, a, &facts)
-	selected, a := a, a.InGroup("")
+	selected := a
+	a = a.InGroup("")
 	err := a.WithAgent(ctx, 0, func(ctx context.Context, agent *cli.Agent) error { return agentFacts(ctx, a, agent, &facts) })
 	if err != nil {
-		facts.Agent.Why, facts.Keys.Why, facts.Members.Why = err.Error(), checks.NoAgent, checks.NoAgent
-		if _, facts.Reach = cli.Classify(err); errors.Is(err, dbusapi.ErrNoAgent) {
+		facts.Agent.Why = err.Error()
+		facts.Keys.Why = checks.NoAgent
+		facts.Members.Why = checks.NoAgent
+		_, facts.Reach = cli.Classify(err)
+		if errors.Is(err, dbusapi.ErrNoAgent) {
 			facts.Reach = []string{cli.StartAgentHint} // doctor adds the other hints itself
 		}
 	} else {
@@ -61,8 +65,10 @@ func facts(ctx context.Context, a *cli.App) checks.Facts {
 	members := facts.Agent.Value.Members
 	self, _ := setup.OwnEntry(&facts.Config.Value) // a cluster of one has none
 	host, limits := readHost(ctx, members, self.Address, "")
-	if facts.Host = host; facts.Members.Why == "" {
-		facts.Members, facts.MembersUnread = limits, max(0, len(members)-cli.MaxMembers)
+	facts.Host = host
+	if facts.Members.Why == "" {
+		facts.Members = limits
+		facts.MembersUnread = max(0, len(members)-cli.MaxMembers)
 	}
 	facts.Groups = groupFacts(ctx, selected, facts)
 
@@ -77,12 +83,15 @@ func groupFacts(ctx context.Context, a *cli.App, machine checks.Facts) []checks.
 		facts := machine
 		loaded, _ := machine.Config.Value.OfGroup(own.Group)
 		host, limits := readHost(ctx, status.Members, "", own.Group)
-		facts.Config.Value, facts.Host, facts.Members = *loaded, host, limits
+		facts.Config.Value = *loaded
+		facts.Host = host
+		facts.Members = limits
 		err := own.WithAgent(ctx, 0, func(ctx context.Context, agent *cli.Agent) error { return agentFacts(ctx, own, agent, &facts) })
 
 		return facts, err
 	}), func(answer cli.GroupAnswer[checks.Facts]) checks.Facts {
-		if answer.Value.Group = answer.Group; answer.Err != nil {
+		answer.Value.Group = answer.Group
+		if answer.Err != nil {
 			answer.Value.Agent.Why = answer.Err.Error()
 		}
 
@@ -178,7 +187,8 @@ func agentFacts(ctx context.Context, a *cli.App, agent *cli.Agent, facts *checks
 	facts.Others = readOtherNodes(ctx, a, status)
 	if status.Master == "" { // a new one may have been elected since
 		if later, err := agent.Status(ctx); err == nil {
-			facts.Agent.Value.Master, facts.Agent.Value.Quorate = later.Master, later.Quorate
+			facts.Agent.Value.Master = later.Master
+			facts.Agent.Value.Quorate = later.Quorate
 		}
 	}
 
@@ -204,11 +214,15 @@ func readOtherNodes(ctx context.Context, a *cli.App, status *levels.Status) []ch
 		if before.err != nil {
 			return other, before.err
 		}
-		other.Attention, other.Recovery = diagnose.Local(before.status), recoveryTexts(a, before.status)
-		other.Delayed, other.Master, other.Nodes = takeoverDelay(before.status), before.status.Master, before.status.Nodes
+		other.Attention = diagnose.Local(before.status)
+		other.Recovery = recoveryTexts(a, before.status)
+		other.Delayed = takeoverDelay(before.status)
+		other.Master = before.status.Master
+		other.Nodes = before.status.Nodes
 		async.Sleep(ctx, clockSampleTime)
 		after := read(ctx, a, agent, node, &clock)
-		if other.Clock = compareClocks(before, after); after.err == nil {
+		other.Clock = compareClocks(before, after)
+		if after.err == nil {
 			other.Master = cmp.Or(other.Master, after.status.Master)
 		}
 
@@ -216,7 +230,8 @@ func readOtherNodes(ctx context.Context, a *cli.App, status *levels.Status) []ch
 	})
 
 	return lists.Map(answers, func(one cli.Answer[checks.Other]) checks.Other {
-		if one.Value.Node = one.Node; one.Err != nil {
+		one.Value.Node = one.Node
+		if one.Err != nil {
 			one.Value.Why = one.Why()
 		}
 
@@ -240,7 +255,8 @@ func read(ctx context.Context, a *cli.App, agent *cli.Agent, node levels.NodeID,
 	for try := range clockSamples {
 		r := reading{sent: clock.Now()}
 		r.status, r.err = agent.NodeStatus(ctx, string(node))
-		r.received, r.calendarNow = clock.Now(), a.Now()
+		r.received = clock.Now()
+		r.calendarNow = a.Now()
 		if errors.Is(r.err, context.DeadlineExceeded) {
 			r.err = fmt.Errorf("no answer within %v", cli.NodeTimeout)
 		}

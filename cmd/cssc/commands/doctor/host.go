@@ -65,11 +65,13 @@ func readHost(ctx context.Context, members []levels.MemberView, address, group s
 	firewall, err := system.UnitProperties(ctx, "firewalld.service")
 	host.Firewalld = checks.FactOf(firewall.Text("ActiveState") == "active", err)
 	agent, err := system.UnitProperties(ctx, names.AgentUnit)
-	if host.AgentWatchdog = checks.FactOf(agent.Span("WatchdogUSec"), err); err == nil && agent.Text("ActiveState") != "active" {
+	host.AgentWatchdog = checks.FactOf(agent.Span("WatchdogUSec"), err)
+	if err == nil && agent.Text("ActiveState") != "active" {
 		host.AgentWatchdog.Why = checks.NoAgent // systemd shows the time only after a start
 	}
 	guard, err := system.UnitProperties(ctx, names.UnitOf(group, names.GuardUnit))
-	host.GuardWatchdog, host.GuardActive = checks.FactOf(guard.Span("WatchdogUSec"), err), checks.FactOf(guard.Text("ActiveState"), err)
+	host.GuardWatchdog = checks.FactOf(guard.Span("WatchdogUSec"), err)
+	host.GuardActive = checks.FactOf(guard.Text("ActiveState"), err)
 
 	return host, memberLimits(ctx, system, members)
 }
@@ -147,7 +149,8 @@ func linkFacts(c *config.Config) ([]checks.Link, error) {
 	for i, text := range self.Addresses() {
 		if address, err := netip.ParseAddrPort(text); err == nil {
 			link := findLink(interfaces, address.Addr())
-			link.Network, link.IP = i+1, address.Addr().String()
+			link.Network = i + 1
+			link.IP = address.Addr().String()
 			links = append(links, link)
 		}
 	}

@@ -137,7 +137,8 @@ func sizeProblems(text string) []config.Problem {
 	var packed bytes.Buffer
 	writer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level is valid
 	_, _ = writer.Write([]byte(text))                               // a buffer returns no errors
-	if _ = writer.Close(); len(text) <= config.MaxSize && packed.Len() <= maxPackedSize {
+	_ = writer.Close()
+	if len(text) <= config.MaxSize && packed.Len() <= maxPackedSize {
 		return nil
 	}
 
@@ -150,9 +151,11 @@ func ofGroups(a *cli.App, loaded config.Config, check func(config.Config) []find
 	var earlier []finding
 	for _, c := range lists.Filter(loaded.WithGroups(), func(c *config.Config) bool { return a.Covers(c.Group) }) {
 		for _, found := range lists.Filter(check(*c), func(found finding) bool { return !slices.Contains(earlier, found) }) {
-			if earlier = append(earlier, found); c.Group != "" {
+			earlier = append(earlier, found)
+			if c.Group != "" {
 				front := "group " + c.Group + ": "
-				found.Text, found.line = front+advice.InGroup(c.Group, found.Text), front+advice.InGroup(c.Group, found.line)
+				found.Text = front + advice.InGroup(c.Group, found.Text)
+				found.line = front + advice.InGroup(c.Group, found.line)
 			}
 			all = append(all, found)
 		}
@@ -344,7 +347,8 @@ func (a verifier) serviceFindings(ctx context.Context, loaded config.Config) []f
 			shown := finding{Severity: "warning", Check: "configuration", Key: f.Subject, Text: f.Text, kind: f.Kind}
 			shown.line = f.Subject + ": " + f.Text
 			if f.Kind != serviceunit.FindingAddress && f.Kind != serviceunit.FindingDisk {
-				shown.Check, shown.line = "unit graph", f.Kind+": "+shown.line
+				shown.Check = "unit graph"
+				shown.line = f.Kind + ": " + shown.line
 			}
 
 			return shown

@@ -205,7 +205,8 @@ func failoverPlan(a *cli.App, status *levels.Status, fenced []levels.NodeView) [
 		plan = append(plan, fmt.Sprintf("%s (%s) counts as off: %s", node.Node, cli.OrDash(node.Address), render.Explainer(a).SilenceText(node)))
 		names = append(names, string(node.Node))
 	}
-	all, whose := strings.Join(names, ", "), "its"
+	all := strings.Join(names, ", ")
+	whose := "its"
 	if len(names) > 1 {
 		whose = "their"
 	}

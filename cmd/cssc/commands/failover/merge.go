@@ -94,7 +94,8 @@ func planMerge(status *levels.Status, isForced bool) (MergeDocument, error) {
 		return document, cli.Fail(cli.Refused, errors.New("merge: this node is not in the cluster that should be kept"), split.Advice,
 			"to keep the cluster of this node instead: cssc merge --force")
 	}
-	document.Changed, document.Nodes = true, diagnose.NodesToMerge(slices.DeleteFunc(slices.Clone(status.Clusters), isOwn))
+	document.Changed = true
+	document.Nodes = diagnose.NodesToMerge(slices.DeleteFunc(slices.Clone(status.Clusters), isOwn))
 	for _, node := range document.Nodes {
 		services := "its services"
 		if slices.ContainsFunc(status.Clusters, func(cluster levels.ClusterView) bool { return cluster.Master == node }) {
@@ -140,7 +141,8 @@ func mergeNode(ctx context.Context, a *cli.App, agent *cli.Agent, name levels.No
 			deadline = a.Now().Add(mergeTimeout)
 		}
 		isStarted := node.State == levels.StateInitializing || node.State == levels.StateUp
-		status, hasJoined = latest, node.Alive && isStarted && !node.OtherCluster && !node.VotePending
+		status = latest
+		hasJoined = node.Alive && isStarted && !node.OtherCluster && !node.VotePending
 
 		return hasJoined || a.Now().After(deadline)
 	})

@@ -28,7 +28,8 @@ func (s statement) endWaitForStop(ctx context.Context) error {
 		}
 		names = append(names, levels.NodeID(name))
 	}
-	all, master := cli.JoinNodes(names), s.status.Master
+	all := cli.JoinNodes(names)
+	master := s.status.Master
 	if len(s.status.Holder.WaitsFor) > 0 {
 		master = s.status.Node
 	}
@@ -52,7 +53,8 @@ func namesOwnSuccessor(status *levels.Status, fenced levels.NodeID) bool {
 
 // endWaitForSuccessor is "cssc failover" on that master.
 func (s statement) endWaitForSuccessor(ctx context.Context) error {
-	name, master := cli.Printable(string(s.request.Fenced)), cli.Printable(string(s.status.Node))
+	name := cli.Printable(string(s.request.Fenced))
+	master := cli.Printable(string(s.status.Node))
 	plan := []string{
 		fmt.Sprintf("you confirm that %s is off, or has booted since its last message", name),
 		fmt.Sprintf("%s stays master, and changes no longer wait until %s has lost its permission to fence", master, name),

@@ -68,7 +68,8 @@ func fenceTestCommand(a *cli.App) *cobra.Command {
 		Example:           "  cssc lock n2 && cssc fence test n2 && cssc unlock n2",
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteNodes(a, hasFenceDevice)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if request.Node = levels.NodeID(args[0]); cmd.Flags().Changed("method") && request.Method < 1 {
+			request.Node = levels.NodeID(args[0])
+			if cmd.Flags().Changed("method") && request.Method < 1 {
 				return cli.Usagef("fence test: --method %d: must be at least 1", request.Method)
 			}
 
@@ -148,7 +149,8 @@ func readFenceDevices(ctx context.Context, a *cli.App, agent *cli.Agent) (device
 
 // printFenceDevices prints the errors below the table on a terminal, where a cell would be cut.
 func printFenceDevices(a *cli.App, devices []DeviceDocument) error {
-	g, p := &cli.Grid{Header: []string{"DEVICE", "AGENT", "METHOD", "FROM", "STATE", "CHECKED", "ERROR"}}, a.Paint()
+	g := &cli.Grid{Header: []string{"DEVICE", "AGENT", "METHOD", "FROM", "STATE", "CHECKED", "ERROR"}}
+	p := a.Paint()
 	var details []string
 	for _, d := range devices {
 		state := cli.Printable(string(d.State))
@@ -223,7 +225,8 @@ func followAttempt(ctx context.Context, a *cli.App, agent *cli.Agent, id uint64)
 				a.Printf("%s\n", a.Paint().Dim("waiting for the boot of "+cli.Printable(string(attempt.Target))))
 			}
 		}
-		if wait.Set("the fence device of " + string(attempt.Target)); awaitsBoot(attempt) {
+		wait.Set("the fence device of " + string(attempt.Target))
+		if awaitsBoot(attempt) {
 			wait.Set("the boot of " + string(attempt.Target))
 		}
 

@@ -56,7 +56,8 @@ func logCommand(a *cli.App) *cobra.Command {
 
 // parseSince reads an age or a local time. A time of day is its latest occurrence. An empty text is the zero time.
 func parseSince(text string, now time.Time) (time.Time, error) {
-	text, now = strings.TrimSpace(text), now.Local()
+	text = strings.TrimSpace(text)
+	now = now.Local()
 	midnight := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.Local)
 	days := map[string]time.Time{"": {}, "today": midnight, "yesterday": midnight.AddDate(0, 0, -1)}
 	if named, isNamed := days[text]; isNamed {
@@ -85,7 +86,8 @@ func parseSince(text string, now time.Time) (time.Time, error) {
 func parseAge(text string) (age time.Duration, isAge bool) {
 	days := "0"
 	if before, after, hasDays := strings.Cut(text, "d"); hasDays && strings.Trim(before, "0123456789.") == "" {
-		days, text = before, "0s"+after
+		days = before
+		text = "0s" + after
 	}
 	daysAsHours, daysErr := time.ParseDuration(days + "h")
 	rest, err := time.ParseDuration(text)
@@ -99,7 +101,8 @@ func printLog(a *cli.App, found render.LogDocument, omitted int) error {
 	}
 	for _, node := range slices.Sorted(maps.Keys(found.MissingUntil)) {
 		if until := found.MissingUntil[node]; len(found.Entries) > 0 && !until.Before(found.Entries[0].Time) {
-			cause, after := "it was removed", until.Local().Add(time.Second).Format(time.DateTime)
+			cause := "it was removed"
+			after := until.Local().Add(time.Second).Format(time.DateTime)
 			if slices.Contains(found.Listed, node) {
 				cause = "it was replaced, or its log was full"
 			}
@@ -117,7 +120,8 @@ func printLog(a *cli.App, found render.LogDocument, omitted int) error {
 
 		return a.PrintList(found, g, "nothing has happened in that time")
 	}
-	p, day := a.Paint(), ""
+	p := a.Paint()
+	day := ""
 	if omitted > 0 {
 		a.Printf("%s\n", p.Dim(fmt.Sprintf("%d older entries; to see all: cssc log -n 0", omitted)))
 	}

@@ -113,10 +113,12 @@ func (n *nodeHistories) transitionOf(chosen cli.Record, status *levels.Status) t
 func incompleteNodes(status *levels.Status, records []cli.Record, then time.Time) []cli.MissingNode {
 	var list []cli.MissingNode
 	for _, node := range status.Nodes {
-		first, oldest := cli.Record{}, time.Time{}
+		first := cli.Record{}
+		oldest := time.Time{}
 		for _, r := range records {
 			if r.Node == node.Node && (oldest.IsZero() || r.Begin().Before(oldest)) {
-				first, oldest = r, r.Begin()
+				first = r
+				oldest = r.Begin()
 			}
 		}
 		if first.Run > 1 && oldest.After(then) {

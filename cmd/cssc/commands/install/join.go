@@ -45,7 +45,8 @@ func (a installer) joinCommand() *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			set := cmd.Flags()
-			flags.hasKeyring, flags.hasToken = set.Changed("keyring"), set.Changed("token") || set.Changed("token-file")
+			flags.hasKeyring = set.Changed("keyring")
+			flags.hasToken = set.Changed("token") || set.Changed("token-file")
 			if flags.hasKeyring && flags.hasToken || set.Changed("token") && set.Changed("token-file") {
 				return cli.Usagef("join: give only one of --token, --token-file and --keyring")
 			}
@@ -113,8 +114,10 @@ func (a installer) mayAskForToken(flags joinFlags) bool {
 
 // showJoin prints the result of a join, or with isPlan what it would do.
 func showJoin(a *cli.App, document setup.JoinDocument, isPlan bool) error {
-	document.Action, document.Changed = "join", len(document.Plan) > 0
-	node, cluster := cli.Printable(string(document.Node)), cli.Printable(cli.OrDash(document.Cluster))
+	document.Action = "join"
+	document.Changed = len(document.Plan) > 0
+	node := cli.Printable(string(document.Node))
+	cluster := cli.Printable(cli.OrDash(document.Cluster))
 	switch {
 	case !document.Changed:
 		return a.PrintResult(document, "nothing to change: %s is a member of the cluster %s\n", node, cluster)

@@ -41,7 +41,8 @@ func (a installer) tokenCommand() *cobra.Command {
 
 // readToken reads the token from the place that the flags name, or else from a prompt.
 func (a installer) readToken(ctx context.Context, flags joinFlags) (token.Token, error) {
-	text, err := flags.token, error(nil)
+	text := flags.token
+	err := error(nil)
 	switch isStandardInput := flags.token == "-" || flags.tokenFile == "-"; {
 	case !flags.hasToken, isStandardInput && a.TerminalIn:
 		a.PrintErrorf("Token (cssc token prints it on a member): ")

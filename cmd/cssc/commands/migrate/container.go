@@ -40,7 +40,9 @@ type runner struct {
 }
 
 func runnerOf(process *migration.Process) runner {
-	pod, container, unit := podGroup.FindStringSubmatch(process.Group), containerGroup.FindStringSubmatch(process.Group), process.Service()
+	pod := podGroup.FindStringSubmatch(process.Group)
+	container := containerGroup.FindStringSubmatch(process.Group)
+	unit := process.Service()
 	switch pid := strconv.FormatUint(uint64(process.PID), 10); {
 	case pod != nil:
 		return runner{name: "the pod with the UID " + strings.ReplaceAll(pod[1], "_", "-")}
@@ -82,7 +84,8 @@ func fileOf(process *migration.Process) string {
 // refuseOutside refuses the move if a node runs keepalived outside a unit of its own, and names the commands of a move by hand.
 // Such a keepalived would keep the addresses, or take them when its peers stop.
 func (m *move) refuseOutside(ctx context.Context) error {
-	self, nodes := m.Cluster.Node, listedNodes(m.Cluster)
+	self := m.Cluster.Node
+	nodes := listedNodes(m.Cluster)
 	affected := lists.Filter(nodes, func(node levels.NodeID) bool { return len(m.Reports[node].Outside) > 0 })
 	if len(affected) == 0 || m.flags.force {
 		return nil
@@ -98,7 +101,8 @@ func (m *move) refuseOutside(ctx context.Context) error {
 	if !slices.Contains(affected, self) {
 		return referTo(affected[0])
 	}
-	file, text := m.source, string(m.text)
+	file := m.source
+	text := string(m.text)
 	hints := []string{"copy the scripts that keepalived runs to the same paths on each node, and move by hand, in this order; " +
 		"clients wait for some seconds"}
 	if m.text == nil {
@@ -107,7 +111,8 @@ func (m *move) refuseOutside(ctx context.Context) error {
 		if err != nil {
 			return cli.Fail(cli.Refused, fmt.Errorf("%w; %w", cause, err), "translate a copy with cssc import keepalived, and pass that as FILE")
 		}
-		file, text = savedTranslation, result.Text
+		file = savedTranslation
+		text = result.Text
 		hints = append(hints, fmt.Sprintf("on %s: cssc import keepalived %s >%s", self, shell.Quote(source.Node+"="+source.Path), file))
 		for _, node := range lists.Filter(affected, func(node levels.NodeID) bool { return node != self }) {
 			hints = append(hints, fmt.Sprintf("to keep the priorities, copy %[2]s from %[1]s to %[1]s.conf, and add %[1]s=%[1]s.conf to that import",

@@ -114,7 +114,8 @@ func (d *drill) command(ctx context.Context, to levels.NodeID, isDryRun, yes boo
 	if err := d.ConfirmPlan(ctx, yes, "drill", d.document.Plan); err != nil {
 		return err
 	}
-	line, err := "", d.run(ctx)
+	line := ""
+	err := d.run(ctx)
 	if err == nil {
 		line = d.DoneLine(fmt.Sprintf("%s has served, and %s is the master again%s", d.document.Standby, d.document.Master, d.inGroup())) + "\n"
 	} else {
@@ -191,7 +192,8 @@ func (d *drill) selectGroup(text, group string) error {
 		return fmt.Errorf("read the agreed configuration: %w", err)
 	}
 	own, _ := all.OfGroup(group)
-	if d.config = *own; len(all.Groups) == 0 {
+	d.config = *own
+	if len(all.Groups) == 0 {
 		return nil
 	}
 	d.document.Group = cli.GroupName(group)
@@ -242,10 +244,12 @@ func (d *drill) findTargets(ctx context.Context, status *levels.Status) error {
 		return cli.Fail(cli.Refused, fmt.Errorf("before the drill, %w", err))
 	}
 	if err := checkHooks(status, reports); err != nil {
-		d.ignoresHooks, d.warnings = true, append(d.warnings, "the drill does not wait for hooks or judge them: "+err.Error())
+		d.ignoresHooks = true
+		d.warnings = append(d.warnings, "the drill does not wait for hooks or judge them: "+err.Error())
 	}
 	if err := checkRoutes(status); err != nil {
-		d.ignoresRoutes, d.warnings = true, append(d.warnings, "the drill does not judge the routes: "+err.Error())
+		d.ignoresRoutes = true
+		d.warnings = append(d.warnings, "the drill does not judge the routes: "+err.Error())
 	}
 	if len(d.checks) == 0 {
 		d.plan.Probes = lists.FilterMap(findProbes(ctx, d.plan, reports), func(probe migration.Probe) (migration.Probe, bool) {
@@ -372,7 +376,8 @@ func checkHooks(status *levels.Status, reports migration.Reports) error {
 
 // switchBack waits out an election and a refusal, such as that of a replica which has yet to catch up. It gives up early on a lost node.
 func (d *drill) switchBack(ctx context.Context) error {
-	master, heardAt := d.document.Master, time.Now()
+	master := d.document.Master
+	heardAt := time.Now()
 
 	return cli.Poll(ctx, string(master)+" to be able to take over", cmp.Or(d.Timeout, returnTimeout), func(*cli.Wait) (bool, error) {
 		status, err := d.Status(ctx)
@@ -382,7 +387,8 @@ func (d *drill) switchBack(ctx context.Context) error {
 		if status.Node != master && !diagnose.FindNode(status.Nodes, master).Alive {
 			return time.Since(heardAt) > answerTimeout, fmt.Errorf("%s does not answer", master)
 		}
-		switch heardAt = time.Now(); status.Master {
+		heardAt = time.Now()
+		switch status.Master {
 		case master:
 			return true, nil
 		case "":
@@ -435,7 +441,8 @@ func (d *drill) failure(ctx context.Context, cause error) error {
 	if status, err := d.Status(ctx); err == nil {
 		lost := lists.Filter(d.plan.Nodes, func(node levels.NodeID) bool { return diagnose.IsSilent(diagnose.FindNode(status.Nodes, node)) })
 		if len(lost) > 0 {
-			cause, hints = fmt.Errorf("%s no longer answers", nodeList(lost)), nil
+			cause = fmt.Errorf("%s no longer answers", nodeList(lost))
+			hints = nil
 		}
 	}
 	if len(hints) == 0 {

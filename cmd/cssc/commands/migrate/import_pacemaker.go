@@ -73,9 +73,11 @@ func translatePacemaker(ctx context.Context, a *cli.App, files []string, secrets
 				return importer.Result{}, err
 			}
 		}
-		path, advice := storedCIB, "; Pacemaker does not answer either, so run this as root on one of its nodes, or name a FILE"
+		path := storedCIB
+		advice := "; Pacemaker does not answer either, so run this as root on one of its nodes, or name a FILE"
 		if len(files) > 0 {
-			path, advice = files[0], ""
+			path = files[0]
+			advice = ""
 		} else if live, err := exec.CommandContext(ctx, "cibadmin", "--query", "--scope", "configuration").Output(); err == nil {
 			options.Promoted, options.Master = observeRoles(ctx, a)
 

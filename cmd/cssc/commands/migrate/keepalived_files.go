@@ -30,7 +30,8 @@ func keepalivedSources(ctx context.Context, a *cli.App, base importer.Base) (sou
 			file = cmp.Or(answer.Value.File, file)
 		}
 		source := keepalived.Source{Node: string(answer.Node), Path: file, Supply: supplyOf(answer)}
-		isOwn, isRunning := answer.Node == base.Config.Local.Node, answer.Err == nil && answer.Value.IsActive()
+		isOwn := answer.Node == base.Config.Local.Node
+		isRunning := answer.Err == nil && answer.Value.IsActive()
 		if info, err := os.Stat(file); isOwn && err == nil && info.Size() > 0 {
 			source.Supply = keepalivedconf.Supply{ScriptUser: keepalivedconf.DefaultUser()}
 			source.ID, _ = os.Hostname() // without one, the node's name counts

@@ -132,7 +132,8 @@ func (m *move) run(ctx context.Context) error {
 	document := Document{Tool: m.Tool, Plan: plan, Result: "planned"}
 	switch {
 	case len(plan) == 0:
-		if document.Result = "moved"; m.flags.drills {
+		document.Result = "moved"
+		if m.flags.drills {
 			m.PrintWarning("the move has ended earlier, so there is no drill; run: cssc drill")
 		}
 
@@ -203,7 +204,9 @@ func (m *move) prepareMove(ctx context.Context) (lines []string, err error) {
 	if lines, err = reviewApply(plan, m.Reports, applied.Steps, m.flags.force); err != nil {
 		return nil, err
 	}
-	if plan.Previous, plan.Probes = m.agreed.Text, m.checks; len(m.checks) == 0 {
+	plan.Previous = m.agreed.Text
+	plan.Probes = m.checks
+	if len(m.checks) == 0 {
 		plan.Probes = findProbes(ctx, plan, m.Reports)
 	} else if err := checkAnswers(ctx, plan, m.Reports); err != nil {
 		return nil, cli.Fail(cli.Refused, fmt.Errorf("before the move, %w", err))
@@ -213,7 +216,8 @@ func (m *move) prepareMove(ctx context.Context) (lines []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if m.command = (&migration.Command{Plan: plan, MustDrill: m.flags.drills}); !m.flags.acceptsLosses {
+	m.command = (&migration.Command{Plan: plan, MustDrill: m.flags.drills})
+	if !m.flags.acceptsLosses {
 		m.before = m.Reports
 	}
 	for _, note := range configure.NetworkNotes(ctx, m.App, m.Cluster, &m.Next) {
@@ -232,11 +236,13 @@ func (m *move) prepareResumed(ctx context.Context) ([]string, error) {
 	if !m.flags.isBack && !m.command.IsBack {
 		return m.prepareRest(plan), nil
 	}
-	if m.command.IsBack = true; !m.flags.isBack {
+	m.command.IsBack = true
+	if !m.flags.isBack {
 		m.failure = cli.Fail(cli.Failed, errors.New("an earlier command did not finish"), "to begin anew, repeat the command")
 	}
 	if !m.flags.isBack || m.text == nil {
-		m.text, m.source = []byte(plan.Previous), "the configuration before the move"
+		m.text = []byte(plan.Previous)
+		m.source = "the configuration before the move"
 	}
 	var applied levels.ConfigPlan
 	if len(m.Current.Merged().Addresses) > 0 {
@@ -264,7 +270,8 @@ func (m *move) prepareRest(plan *migration.Plan) []string {
 
 		return nil
 	}
-	if m.command.MustDrill = m.flags.drills && !m.command.IsProven(); len(m.checks) > 0 {
+	m.command.MustDrill = m.flags.drills && !m.command.IsProven()
+	if len(m.checks) > 0 {
 		plan.Probes = m.checks
 	}
 

@@ -21,7 +21,8 @@ import (
 // checkPacemaker reads the XML of crm_mon. It refuses a move if a stop of Pacemaker on the nodes might leave a resource running,
 // or get a node fenced.
 func checkPacemaker(status []byte, nodes []levels.NodeID) error {
-	decoder, hasLeader := xml.NewDecoder(bytes.NewReader(status)), false
+	decoder := xml.NewDecoder(bytes.NewReader(status))
+	hasLeader := false
 	for {
 		token, err := decoder.Token()
 		if errors.Is(err, io.EOF) {
@@ -52,7 +53,8 @@ func checkPacemaker(status []byte, nodes []levels.NodeID) error {
 
 func checkPacemakerTag(tag string, values map[string]string, nodes []levels.NodeID) error {
 	is := func(key string) bool { return values[key] == "true" }
-	name, id := values["name"], values["id"]
+	name := values["name"]
+	id := values["id"]
 	isNode := tag == "node" && values["type"] != "" // others only name where something runs
 	isSame := func(node levels.NodeID) bool {
 		own := string(node)
@@ -94,7 +96,8 @@ func promotedNodes(status []byte) map[string]string {
 	if xml.Unmarshal(status, &document) != nil {
 		return nil
 	}
-	promoted, counts := map[string]string{}, map[string]int{}
+	promoted := map[string]string{}
+	counts := map[string]int{}
 	for _, one := range document.Instances {
 		id, _, _ := strings.Cut(one.ID, ":") // the number of the instance
 		for _, node := range one.Nodes {

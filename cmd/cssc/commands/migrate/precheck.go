@@ -173,10 +173,12 @@ func nodeList(nodes []levels.NodeID) string { return diagnose.JoinNodes(nodes, "
 // another machine has, and a check that fails on the holder, unless isForced is set.
 func reviewApply(plan *migration.Plan, reports migration.Reports, steps []levels.ConfigStep, isForced bool) (lines []string, _ error) {
 	for _, step := range steps {
-		isHeld, isInUse := false, false
+		isHeld := false
+		isInUse := false
 		for _, address := range plan.Addresses {
 			if ip := levels.ConfigStepKind(address.IP.Addr().String()); step.Kind == agreed.StepInUse+ip || step.Kind == agreed.StepNotProbed+ip {
-				isHeld, isInUse = len(holders(plan, reports, address.IP.Addr())) > 0, step.Kind == agreed.StepInUse+ip
+				isHeld = len(holders(plan, reports, address.IP.Addr())) > 0
+				isInUse = step.Kind == agreed.StepInUse+ip
 			}
 		}
 		switch {

@@ -86,7 +86,8 @@ func findProbes(ctx context.Context, plan *migration.Plan, reports migration.Rep
 				if !plan.RunsServices() && slices.ContainsFunc(plan.Nodes, func(node levels.NodeID) bool {
 					return reports[node].IsActive() && !slices.Contains(portsOn(reports[node], ip), port)
 				}) {
-					probe.OnlyOn, probe.IP = holder, ip
+					probe.OnlyOn = holder
+					probe.IP = ip
 				}
 				probes = append(probes, probe)
 			}

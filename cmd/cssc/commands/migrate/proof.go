@@ -95,7 +95,8 @@ func (m *move) findUnfit(plan *migration.Plan, steps []levels.ConfigStep) error 
 // tryScripts repeats the dry run with the scripts that the first one has spared. All nodes have a record by now, so the old tool returns
 // wherever a script stops it.
 func (m *move) tryScripts(ctx context.Context) error {
-	plan, before := m.command.Plan, m.Reports
+	plan := m.command.Plan
+	before := m.Reports
 	if !slices.ContainsFunc(m.Next.Merged().Checks, func(check config.HealthCheck) bool { return check.Keepalived }) {
 		return nil
 	}
@@ -194,7 +195,8 @@ func (e probeFlawError) Error() string { return string(e) }
 
 // testProbe lets the standby of a pair with two_node = "available" look for the addresses of a group. Without a test, standby is empty.
 func (m *move) testProbe(ctx context.Context, plan *migration.Plan, own *config.Config) (holder, standby levels.NodeID, _ error) {
-	if holder = plan.Holder; own.Group != "" {
+	holder = plan.Holder
+	if own.Group != "" {
 		holder = holderOf(plan, m.Reports, own.Group)
 	}
 	held := lists.Filter(lists.Map(own.ProbedAddresses(), planned), func(address migration.Address) bool {

@@ -122,7 +122,8 @@ func (m *move) reviewSources(sources []keepalived.Source) error {
 
 // useTranslation makes the translation the text of the move, unless it lacks a part of the old configuration, which is called source.
 func (m *move) useTranslation(result importer.Result, source string) error {
-	m.text, m.source = []byte(result.Text), "the translation"
+	m.text = []byte(result.Text)
+	m.source = "the translation"
 	if !m.AsJSON {
 		m.PrintErrorf("%s", result.Brief())
 	}

@@ -44,7 +44,8 @@ func (m *move) carryOut(signaled context.Context, document Document) error {
 		}
 		m.noteRunning()
 		if signaled.Err() != nil && !m.command.IsBack {
-			if m.command.Interrupt(); m.command.IsBack {
+			m.command.Interrupt()
+			if m.command.IsBack {
 				m.failure = cli.Fail(cli.Interrupted, errors.New("interrupted"), "to begin anew, repeat the command")
 			}
 		}
@@ -67,11 +68,13 @@ func (m *move) carryOut(signaled context.Context, document Document) error {
 }
 
 func (m *move) noteFailure(ctx context.Context, step migration.Step, err error) {
-	wasBack, isProof := m.command.IsBack, step.Action == migration.Prove || step.Action == migration.Drill
+	wasBack := m.command.IsBack
+	isProof := step.Action == migration.Prove || step.Action == migration.Drill
 	if isProof {
 		m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes)
 	}
-	switch m.command.Failed(step, m.Reports); {
+	m.command.Failed(step, m.Reports)
+	switch {
 	case step.Action == migration.Revert, step.Action == migration.Drain:
 		m.stuck = err
 	case errors.Is(err, errNoDrill):
@@ -174,7 +177,8 @@ func (m *move) recordProbe(ctx context.Context) {
 
 // switchToHolder spares the address a change of its node. The move also works without that.
 func (m *move) switchToHolder(ctx context.Context, group migration.Group, master levels.NodeID) {
-	holder, role := group.Holder, "the master"+cli.Optional(" of group ", group.Name)
+	holder := group.Holder
+	role := "the master" + cli.Optional(" of group ", group.Name)
 	if master == holder {
 		return
 	}
@@ -245,33 +249,44 @@ func (m *move) drain(ctx context.Context) error {
 
 // conclude reports the outcome. After the way back it waits for the old tool, which takes its time to elect a node.
 func (m *move) conclude(ctx context.Context, outcome migration.Outcome, document Document) error {
-	again, line := m.again(), "cssc has taken over, and "+m.Tool+" is disabled"
+	again := m.again()
+	line := "cssc has taken over, and " + m.Tool + " is disabled"
 	var problem error
-	switch document.Drill, document.GroupDrills = m.drilled, m.groupDrills; outcome { //nolint:exhaustive // the others follow the way back
+	document.Drill = m.drilled
+	document.GroupDrills = m.groupDrills
+	switch outcome { //nolint:exhaustive // the others follow the way back
 	case migration.Moved:
-		if document.Result, document.NoFailover = "moved", m.noFailover; m.noFailover != "" {
+		document.Result = "moved"
+		document.NoFailover = m.noFailover
+		if m.noFailover != "" {
 			m.PrintWarning(noFailoverText + m.noFailover)
 		}
 	case migration.Postponed:
 		line = "cssc serves, and " + m.Tool + " is stopped"
 	default:
-		document.Result, again, line = "undone", "cssc "+m.name()+" --back", m.Tool+" serves again"
+		document.Result = "undone"
+		again = "cssc " + m.name() + " --back"
+		line = m.Tool + " serves again"
 		if ctx.Err() != nil {
 			ctx = context.WithoutCancel(ctx) // the signal has caused the way back, or has come during it
 		}
 		if problem = m.awaitService(ctx, returnTimeout, 0, m.checkOldToolServes); problem != nil {
-			problem, line = fmt.Errorf("it is not confirmed that %s serves: %w", m.Tool, problem), ""
+			problem = fmt.Errorf("it is not confirmed that %s serves: %w", m.Tool, problem)
+			line = ""
 		} else if outcome == migration.Undone {
 			problem = m.awaitService(ctx, restartTimeout, 0, m.checkRestored)
 		}
 	}
 	switch pending := m.command.Pending(m.Reports); {
 	case outcome == migration.Stuck:
-		document.Result, problem = "unfinished", joinErrors(fmt.Errorf("the way back is unfinished: %w", m.stuck), problem)
+		document.Result = "unfinished"
+		problem = joinErrors(fmt.Errorf("the way back is unfinished: %w", m.stuck), problem)
 	case outcome == migration.Postponed:
-		document.Result, problem = "unfinished", errors.New("the move is unfinished")
+		document.Result = "unfinished"
+		problem = errors.New("the move is unfinished")
 	case len(pending) > 0:
-		document.Result, problem = "unfinished", joinErrors(fmt.Errorf("the last steps are not done on %s", cli.JoinNodes(pending)), problem)
+		document.Result = "unfinished"
+		problem = joinErrors(fmt.Errorf("the last steps are not done on %s", cli.JoinNodes(pending)), problem)
 	}
 	if line != "" {
 		line = m.DoneLine(line) + "\n"

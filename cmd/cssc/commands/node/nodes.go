@@ -102,7 +102,8 @@ func lastHeardText(a *cli.App, node levels.NodeView) string {
 // nodeListCommand is cssc nodes.
 func nodeListCommand(a *cli.App) *cobra.Command {
 	cmd := nodesCommand(a)
-	cmd.Use, cmd.Example = "list [NODE ...]", "  cssc node list"
+	cmd.Use = "list [NODE ...]"
+	cmd.Example = "  cssc node list"
 
 	return cmd
 }

@@ -30,7 +30,8 @@ const noSuccessor = "no other node can take over"
 // operate requests an operation and tracks it. On a terminal it first shows the plan and asks for
 // confirmation.
 func operate(ctx context.Context, a *cli.App, flags cli.OperationFlags, wanted dbusapi.OperationRequest) error {
-	wanted.Force, wanted.Reason = flags.Force, flags.Reason
+	wanted.Force = flags.Force
+	wanted.Reason = flags.Reason
 	limit := cli.OperationTimeout
 	if wanted.Kind.OfCluster() {
 		limit = cli.ClusterTimeout

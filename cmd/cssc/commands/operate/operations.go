@@ -30,9 +30,11 @@ func operationsCommand(a *cli.App) *cobra.Command {
 		Table: func(_ *levels.Status, operations []levels.OperationView) *cli.Grid {
 			g := &cli.Grid{Header: []string{"ID", "OPERATION", "NODE", "MODE", "BY", "STARTED", "TOOK", "RESULT", "STEP"}}
 			for _, o := range operations {
-				took, about := a.Since(o.Started), o.Step
+				took := a.Since(o.Started)
+				about := o.Step
 				if o.Result != levels.ResultRunning {
-					took, about = cli.DurationText(o.Ended.Sub(o.Started)), o.Error
+					took = cli.DurationText(o.Ended.Sub(o.Started))
+					about = o.Error
 				}
 				g.Add(cli.Decimal(o.ID), o.Kind.String(), cli.Printable(string(o.Node)), cli.UnlessZero(o.Mode), cli.Printable(o.By),
 					a.Calendar(o.Started).Format(time.TimeOnly), took, o.Result.String(), cli.Printable(about))

@@ -49,7 +49,8 @@ func switchoverCommand(a *cli.App) *cobra.Command {
 
 // selectGroupOf selects the group of a service or an address. Any other word is most likely a node or a group without its flag.
 func selectGroupOf(cmd *cobra.Command, a *cli.App, name string) error {
-	named, flag := a.Group, "--to "
+	named := a.Group
+	flag := "--to "
 	status, _ := a.InGroup("").Status(cmd.Context()) // FindOwner handles the error
 	status = cmp.Or(status, &levels.Status{})
 	if !slices.ContainsFunc(status.Nodes, func(node levels.NodeView) bool { return string(node.Node) == name }) {

@@ -42,7 +42,8 @@ func endBackoffs(ctx context.Context, a *cli.App, node levels.NodeID) error {
 
 		return true, operate(ctx, own, cli.OperationFlags{Yes: true}, dbusapi.OperationRequest{Kind: levels.OperationQualify, Node: node})
 	}) {
-		if err = cmp.Or(err, answer.Err); answer.Value && answer.Err == nil {
+		err = cmp.Or(err, answer.Err)
+		if answer.Value && answer.Err == nil {
 			a.Say("group %s: the back-off has ended", answer.Group)
 		}
 	}

@@ -50,8 +50,10 @@ func journalPart(name string, options reportOptions, now time.Time, patterns ...
 		Collect: func(ctx context.Context) ([]byte, error) {
 			command := exec.CommandContext(ctx, "journalctl", args...)
 			command.WaitDelay = time.Second
-			out, complaints := &tail{max: reportPart + 1}, &tail{max: 1 << 10}
-			command.Stdout, command.Stderr = out, complaints
+			out := &tail{max: reportPart + 1}
+			complaints := &tail{max: 1 << 10}
+			command.Stdout = out
+			command.Stderr = complaints
 			err := command.Run()
 			if text := strings.TrimSpace(string(complaints.data)); err != nil && text != "" {
 				err = fmt.Errorf("%w: %s", err, text)

@@ -148,7 +148,8 @@ func directoryLines(dirs ...string) []byte {
 	for _, dir := range dirs {
 		count := 0
 		_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-			if count++; count > 10*maxStateFiles {
+			count++
+			if count > 10*maxStateFiles {
 				return fs.SkipAll
 			}
 			if err != nil {

@@ -241,8 +241,12 @@ func (a reporter) commandPart(name string, args ...string) bundle.Part {
 		Collect: func(ctx context.Context) ([]byte, error) {
 			var out, complaints bytes.Buffer
 			inner := *a.InGroup("")
-			inner.IsGroupNamed, inner.Getenv = false, func(string) string { return "" }
-			inner.Out, inner.Err, inner.TerminalIn, inner.TerminalOut = &out, &complaints, false, false
+			inner.IsGroupNamed = false
+			inner.Getenv = func(string) string { return "" }
+			inner.Out = &out
+			inner.Err = &complaints
+			inner.TerminalIn = false
+			inner.TerminalOut = false
 			if a.Address != "" {
 				args = append(args, "--bus", a.Address)
 			}

@@ -95,7 +95,8 @@ type attempt struct {
 
 // withMarkedGroups adds to a refusal the command for each other group in which the sequence is held, or has failed.
 func (t attempt) withMarkedGroups(ctx context.Context, a *cli.App, agent *cli.Agent, refusal error) error {
-	verb, sequence := t.verb, t.sequence
+	verb := t.verb
+	sequence := t.sequence
 	if !errors.Is(refusal, levels.ErrNotHeld) {
 		return refusal
 	}

@@ -44,7 +44,8 @@ func serviceRestartCommand(a *cli.App) *cobra.Command {
 			if err := a.SelectOwner(cmd.Context(), unit); err != nil {
 				return err
 			}
-			control.unit, control.only = unit, levels.NodeID(node)
+			control.unit = unit
+			control.only = levels.NodeID(node)
 
 			return control.run(cmd.Context())
 		},
@@ -144,7 +145,8 @@ func (c serviceControl) run(ctx context.Context) error {
 		if len(away) > 0 {
 			notDone = []string{levels.PlanWarning + "not done on " + diagnose.JoinNodes(away, ", ") + ", which cannot be reached"}
 		}
-		if document.Plan = append(document.Plan, notDone...); c.isDryRun {
+		document.Plan = append(document.Plan, notDone...)
+		if c.isDryRun {
 			return configure.ShowApplied(c.App, document)
 		}
 		for _, node := range nodes {
@@ -178,12 +180,14 @@ func (c serviceControl) findNodes(ctx context.Context, agent *cli.Agent) (nodes,
 	}
 	for _, there := range statuses {
 		at := slices.IndexFunc(there.Services, func(s levels.ServiceView) bool { return s.Unit == c.unit })
-		switch isKnown = isKnown || at >= 0; {
+		isKnown = isKnown || at >= 0
+		switch {
 		case at < 0:
 		case there.Services[at].KeptStopped:
 			return nil, nil, cli.Fail(cli.Refused, errKeptStopped, "start it: "+serviceunit.StartCommand(c.unit))
 		default:
-			if away = c.awayNodes(status, there.Services[at].Target); there.Services[at].Wanted && (c.only == "" || c.only == there.Node) {
+			away = c.awayNodes(status, there.Services[at].Target)
+			if there.Services[at].Wanted && (c.only == "" || c.only == there.Node) {
 				nodes = append(nodes, there.Node)
 			}
 		}

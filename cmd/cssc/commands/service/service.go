@@ -54,7 +54,9 @@ func serviceAddCommand(a *cli.App) *cobra.Command {
 
 	return configure.EditCommand(a, "the check fails, or ", cmd, func(args []string) (edit.Edit, error) {
 		wanted := edit.ServiceFlags{Roles: roles, Level: cli.IfGiven(cmd, "level", level), Check: cli.IfGiven(cmd, "check", check)}
-		wanted.Group, wanted.IsGroupNamed, wanted.StartPeriod = a.Group, a.IsGroupNamed, cli.IfGiven(cmd, "start-period", startPeriod)
+		wanted.Group = a.Group
+		wanted.IsGroupNamed = a.IsGroupNamed
+		wanted.StartPeriod = cli.IfGiven(cmd, "start-period", startPeriod)
 		wanted.Data = cli.IfGiven(cmd, "data", data)
 
 		return edit.AddService(args[0], wanted)

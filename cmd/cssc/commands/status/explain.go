@@ -69,9 +69,12 @@ func explain(ctx context.Context, a *cli.App, args []string) error {
 // recoveryOfOthers returns what the recovery does on the other nodes, and what it last did on all. Only the former master knows why the
 // role has moved.
 func recoveryOfOthers(ctx context.Context, a *cli.App, status *levels.Status) (reasons []diagnose.Reason) {
-	others, explainer, all := cli.AskNodes(ctx, a, status), render.Explainer(a), []*levels.Status{status}
+	others := cli.AskNodes(ctx, a, status)
+	explainer := render.Explainer(a)
+	all := []*levels.Status{status}
 	for _, node := range slices.Sorted(maps.Keys(others)) {
-		reasons, all = append(reasons, onNode(string(node), explainer.Recovery(others[node]))...), append(all, others[node])
+		reasons = append(reasons, onNode(string(node), explainer.Recovery(others[node]))...)
+		all = append(all, others[node])
 	}
 
 	return append(reasons, explainer.LastRecovery(all...)...)
@@ -164,7 +167,8 @@ func onNode(name string, reasons []diagnose.Reason) []diagnose.Reason {
 
 func showReasons(a *cli.App, node levels.NodeView, reasons []diagnose.Reason) {
 	for i, r := range reasons {
-		reasons[i].Text, reasons[i].Do = a.Advice(r.Text), lists.Map(r.Do, a.Advice)
+		reasons[i].Text = a.Advice(r.Text)
+		reasons[i].Do = lists.Map(r.Do, a.Advice)
 	}
 	switch {
 	case a.AsJSON:

@@ -17,7 +17,8 @@ func replicaLines(views []levels.ReplicationView) string {
 	var lines strings.Builder
 	for _, view := range views {
 		for _, r := range view.Replicas {
-			inSync, lag := "", ""
+			inSync := ""
+			lag := ""
 			if view.HasSet {
 				inSync = cli.YesNo(r.InSync)
 			}

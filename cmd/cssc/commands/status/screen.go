@@ -135,7 +135,9 @@ func nodeGrid(a *cli.App, status *levels.Status) *cli.Grid {
 	p := a.Paint()
 	g := &cli.Grid{Header: []string{"  NODE", "ROLE", "STATE", "LEVEL", "WHY"}}
 	for _, node := range status.Nodes {
-		mark, level, why := "  ", otherReached(node), render.NodeWhy(node, status)
+		mark := "  "
+		level := otherReached(node)
+		why := render.NodeWhy(node, status)
 		state := render.Presence(p, status, node)
 		switch {
 		case node.Self:

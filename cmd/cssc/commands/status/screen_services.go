@@ -51,7 +51,8 @@ func overviewScreens(a *cli.App, status *levels.Status, overview diagnose.Overvi
 		if c.State != levels.CheckPassing {
 			row.why = c.Output
 		} else if c.Untested {
-			row.state, row.why = render.Untested, strings.TrimPrefix(c.Output, render.Untested+": ")
+			row.state = render.Untested
+			row.why = strings.TrimPrefix(c.Output, render.Untested+": ")
 		}
 		checks = addRow(checks, row, c.Node)
 	}

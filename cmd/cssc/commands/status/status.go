@@ -86,8 +86,17 @@ func statusOf(ctx context.Context, a *cli.App, here *levels.Status, name string)
 	there, err := nodeStatus(ctx, a, here, name)
 	if err != nil {
 		bare := *here
-		bare.Nodes, bare.Run, bare.Operations, bare.Problems, bare.LostTargets, bare.NeedReload = known, nil, nil, nil, nil, false
-		bare.Services, bare.Checks, bare.Faults, bare.RecoveryPlan, bare.Decisions = nil, nil, nil, nil, nil
+		bare.Nodes = known
+		bare.Run = nil
+		bare.Operations = nil
+		bare.Problems = nil
+		bare.LostTargets = nil
+		bare.NeedReload = false
+		bare.Services = nil
+		bare.Checks = nil
+		bare.Faults = nil
+		bare.RecoveryPlan = nil
+		bare.Decisions = nil
 
 		return &bare, err, nil
 	}

@@ -92,7 +92,8 @@ func (w *watcher) run(ctx context.Context) error {
 		}
 		select {
 		case _, open := <-changes:
-			if w.feed.noteChange(); !open {
+			w.feed.noteChange()
+			if !open {
 				changes = nil
 			}
 		case <-w.feed.updated:
@@ -107,7 +108,8 @@ func (w *watcher) run(ctx context.Context) error {
 func (w *watcher) printChanges(facts []string) error {
 	now := w.app.Now().Format(render.EventTimeLayout)
 	var out strings.Builder
-	before, keys := lists.Map(w.facts, hideElectionRounds), lists.Map(facts, keyOf)
+	before := lists.Map(w.facts, hideElectionRounds)
+	keys := lists.Map(facts, keyOf)
 	for _, fact := range facts {
 		if !slices.Contains(before, hideElectionRounds(fact)) {
 			fmt.Fprintf(&out, "%s %s\n", now, fact)

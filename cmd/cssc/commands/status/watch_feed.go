@@ -65,7 +65,8 @@ func (f *overviewFeed) noteChange() { async.Wake(f.wake) }
 
 // setStatus sets the status of this node, and drops the groups that are not selected. The first call waits for the other nodes.
 func (f *overviewFeed) setStatus(ctx context.Context, here *levels.Status) {
-	if here.Groups = f.app.OtherGroups(here); f.others.Load() == nil {
+	here.Groups = f.app.OtherGroups(here)
+	if f.others.Load() == nil {
 		f.ask(ctx, here)
 	}
 	f.here.Store(here)
@@ -73,7 +74,8 @@ func (f *overviewFeed) setStatus(ctx context.Context, here *levels.Status) {
 
 // overview merges the status with the newest answers. An answer from before the last change of the master does not count.
 func (f *overviewFeed) overview() diagnose.Overview {
-	here, others := f.here.Load(), maps.Clone(*f.others.Load())
+	here := f.here.Load()
+	others := maps.Clone(*f.others.Load())
 	maps.DeleteFunc(others, func(_ levels.NodeID, there *levels.Status) bool { return there.Term < here.Term && there.Master != "" })
 
 	return diagnose.Join(diagnose.NewOverview(here, others), *f.ofGroups.Load())

@@ -81,7 +81,8 @@ func (f *fullScreen) followAgent(ctx context.Context) error {
 	for ctx.Err() == nil {
 		f.subscribe(ctx)
 		if f.due && f.ready {
-			f.due, f.ready = false, false
+			f.due = false
+			f.ready = false
 			pace.Reset(minReadInterval)
 			if err := f.readStatus(ctx); err != nil {
 				return err
@@ -93,7 +94,8 @@ func (f *fullScreen) followAgent(ctx context.Context) error {
 			f.ready = true
 		case _, open := <-f.changes:
 			f.feed.noteChange()
-			if f.due = true; !open {
+			f.due = true
+			if !open {
 				f.changes = nil
 			}
 		case <-f.feed.updated:
@@ -143,12 +145,15 @@ func (f *fullScreen) readStatus(ctx context.Context) error {
 	switch {
 	case ctx.Err() != nil:
 	case err == nil:
-		f.agentLostAt, f.lostReason, f.stale = time.Time{}, nil, true
+		f.agentLostAt = time.Time{}
+		f.lostReason = nil
+		f.stale = true
 		f.feed.setStatus(ctx, status)
 		f.latest.Store(status)
 		f.otherStatuses = f.readBusyNodes(ctx, status)
 	case lostText(err) != "":
-		if f.lostReason = err; f.agentLostAt.IsZero() {
+		f.lostReason = err
+		if f.agentLostAt.IsZero() {
 			f.agentLostAt = f.app.Now()
 		}
 	default:
@@ -195,7 +200,8 @@ func (f *fullScreen) refresh() {
 
 // buildContent creates the content from the last status.
 func (f *fullScreen) buildContent() screen.Content {
-	a, status := f.app, f.latest.Load()
+	a := f.app
+	status := f.latest.Load()
 	p := a.Paint()
 	var content screen.Content
 	if !f.agentLostAt.IsZero() {
@@ -211,7 +217,8 @@ func (f *fullScreen) buildContent() screen.Content {
 		if at := slices.IndexFunc(f.otherStatuses, func(there *levels.Status) bool { return there.Node == node.Node }); at >= 0 {
 			there := f.otherStatuses[at]
 			node.Self = true
-			table.Rows[i][3], table.Rows[i][4] = reachedText(there), cli.Printable(render.NodeWhy(node, there))
+			table.Rows[i][3] = reachedText(there)
+			table.Rows[i][4] = cli.Printable(render.NodeWhy(node, there))
 		}
 	}
 	render.DropIdleLevels(table, status)
@@ -253,7 +260,8 @@ func runSection(a *cli.App, status *levels.Status, front string) screen.Section 
 // levelRangeText shows the position of a run in its levels: "✓ 0…2  ▸ 3  · 4…10, last".
 func levelRangeText(a *cli.App, run *levels.RunView) string {
 	p := a.Paint()
-	top, at := int(run.Top), int(run.Level)
+	top := int(run.Top)
+	at := int(run.Level)
 	if run.Level == levels.Last {
 		at = top + 1
 	}
@@ -286,7 +294,8 @@ func levelSpan(from, to int) string {
 
 // explain returns the explanation of a node. The screen calls it on a separate goroutine.
 func (f *fullScreen) explain(ctx context.Context, name string, width int) []string {
-	a, status := f.app, f.latest.Load()
+	a := f.app
+	status := f.latest.Load()
 	if status == nil {
 		return nil
 	}
@@ -303,7 +312,8 @@ func (f *fullScreen) explain(ctx context.Context, name string, width int) []stri
 		if err == nil {
 			_, reasons, err = reasonsThere(a, there, nil, name)
 		}
-		if from = "as reported by " + name; err != nil {
+		from = "as reported by " + name
+		if err != nil {
 			from = "as seen from this node; " + err.Error()
 		}
 	}

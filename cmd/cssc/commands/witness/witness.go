@@ -45,7 +45,8 @@ func witnessAddCommand(a *cli.App, replaces bool) *cobra.Command {
 		Example: "  cssc witness add w=192.0.2.9\n  cssc witness add nas=nas.example.org:8000",
 	}
 	if replaces {
-		cmd.Use, cmd.Short = "replace NAME=ADDRESS", "Use another witness, or give the same one a new key"
+		cmd.Use = "replace NAME=ADDRESS"
+		cmd.Short = "Use another witness, or give the same one a new key"
 		cmd.Long = "Replace the [[witness]] of the agreed cssc.toml, and print the command that gives the new one its " +
 			"key. The former witness need not answer, and its token becomes worthless."
 		cmd.Example = "  cssc witness replace w=192.0.2.10"
@@ -109,7 +110,8 @@ func inviteWitness(name levels.NodeID, id string) (witnessInvitation, error) {
 		return witnessInvitation{}, cli.Fail(cli.Refused, errors.New("witness token: the cluster has no witness"),
 			"add one: cssc witness add NAME=ADDRESS")
 	case id == "":
-		name, id = c.Witness.Name, c.Witness.ID
+		name = c.Witness.Name
+		id = c.Witness.ID
 	}
 	ring, err := keyring.Load(c.Security.Keyring)
 	switch {

@@ -34,7 +34,8 @@ func Operation(node string, plan []string) []string {
 	sequence := ""
 	for i, line := range plan {
 		if m := sequenceLine.FindStringSubmatch(line); m != nil {
-			sequence, plan[i] = m[1], ""
+			sequence = m[1]
+			plan[i] = ""
 		} else if m := levelLine.FindStringSubmatch(line); m != nil {
 			plan[i] = m[1] + node + " " + actions(m[3], sequence+", level "+m[2])
 		} else {
@@ -68,7 +69,8 @@ func actions(text, position string) string {
 		if verb == last {
 			phrases[len(phrases)-1] += ", " + object
 		} else {
-			phrases, last = append(phrases, verb+" "+object), verb
+			phrases = append(phrases, verb+" "+object)
+			last = verb
 		}
 	}
 	for action := range strings.SplitSeq(text, "; ") {
@@ -80,7 +82,8 @@ func actions(text, position string) string {
 				add(unitPhrase(m[1], unit))
 			}
 		} else if m := callAction.FindStringSubmatch(action); m != nil {
-			phrases, last = append(phrases, m[1]+"s "+m[2]+" ("+position+")"+m[3]), ""
+			phrases = append(phrases, m[1]+"s "+m[2]+" ("+position+")"+m[3])
+			last = ""
 		} else if len(phrases) > 0 { // the rest of a reason
 			phrases[len(phrases)-1] += "; " + action
 		} else {
@@ -96,7 +99,8 @@ func actions(text, position string) string {
 
 // unitPhrase says what the start or the stop of a unit means.
 func unitPhrase(job, unit string) (verb, object string) {
-	name, ofAddress := strings.TrimSuffix(unit, ".service"), map[string]string{"start": "adds", "stop": "removes"}[job]
+	name := strings.TrimSuffix(unit, ".service")
+	ofAddress := map[string]string{"start": "adds", "stop": "removes"}[job]
 	if ip, isAddress := strings.CutPrefix(name, names.AddressPrefix); isAddress {
 		return ofAddress, ip
 	} else if strings.HasPrefix(name, names.SharedPrefix) {
@@ -152,7 +156,10 @@ func settings(plan []string) (plain []string) {
 
 			continue
 		}
-		entry, name, from, to := m[1]+" "+m[2], m[2], m[5], m[6]
+		entry := m[1] + " " + m[2]
+		name := m[2]
+		from := m[5]
+		to := m[6]
 		if text, err := strconv.Unquote(name); err == nil {
 			name = text
 		}
@@ -164,7 +171,8 @@ func settings(plan []string) (plain []string) {
 		case gain[entry] < 0:
 			plain = lists.AppendNew(plain, "remove the "+m[1]+" "+name)
 		case gain[entry] > 0:
-			if plain = lists.AppendNew(plain, "add the "+m[1]+" "+name); !isName(m[4]) {
+			plain = lists.AppendNew(plain, "add the "+m[1]+" "+name)
+			if !isName(m[4]) {
 				plain = append(plain, "  "+m[4]+" = "+to)
 			}
 		case from == unset:
@@ -185,7 +193,8 @@ func isName(key string) bool { return key == "name" || key == "ip" || key == "ip
 // after the name of a group if it has one. That name is $1, and stays in front.
 func replace(plan []string, pairs ...string) []string {
 	for pair := range slices.Chunk(pairs, 2) {
-		pattern, template := regexp.MustCompile(`^(group \S+: )??(?:`+pair[0]+`)$`), pair[1]
+		pattern := regexp.MustCompile(`^(group \S+: )??(?:` + pair[0] + `)$`)
+		template := pair[1]
 		if template != "" {
 			template = "${1}" + template
 		}

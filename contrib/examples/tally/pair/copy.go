@@ -107,7 +107,8 @@ func (c *Copy) observeTerm(term uint64) {
 
 // stepDown ends the primary, and the transfer from another one. The caller holds the lock.
 func (c *Copy) stepDown() {
-	c.primary, c.open = false, false
+	c.primary = false
+	c.open = false
 	if c.upstream != nil {
 		c.upstream.interrupt()
 	}
@@ -148,7 +149,8 @@ func (c *Copy) put(ctx context.Context, term uint64, client string, number uint6
 
 // replicate waits until the first count entries are on all required disks. The caller holds the lock.
 func (c *Copy) replicate(ctx context.Context, count int) error {
-	term, since := c.term, time.Now()
+	term := c.term
+	since := time.Now()
 	for {
 		switch {
 		case !c.primary || c.term != term:
@@ -176,7 +178,9 @@ func (c *Copy) TakeOver(ctx context.Context, term uint64) error {
 	c.observeTerm(term)
 	if !c.primary && c.term == term { // else the request is repeated
 		c.retire()
-		c.primary, c.standing, c.acknowledged = true, removing, len(c.entryLog.entries)
+		c.primary = true
+		c.standing = removing
+		c.acknowledged = len(c.entryLog.entries)
 	}
 	for c.term == term && c.standing == removing {
 		if err := c.wait(ctx); err != nil {

@@ -105,7 +105,9 @@ func (b *entryLog) agrees(e logExtent) bool {
 
 // clear removes all entries of a copy that differs from the primary's.
 func (b *entryLog) clear() error {
-	b.size, b.entries, b.highest = 0, nil, map[string]uint64{}
+	b.size = 0
+	b.entries = nil
+	b.highest = map[string]uint64{}
 
 	return b.file.Truncate(0)
 }

@@ -35,7 +35,9 @@ func (c *Copy) dropSecondary() {
 	if c.secondaryConn != nil {
 		_ = c.secondaryConn.Close()
 	}
-	c.second, c.secondaryConn, c.has = "", nil, -1
+	c.second = ""
+	c.secondaryConn = nil
+	c.has = -1
 	if c.standing != alone {
 		c.standing = removing
 	}
@@ -55,7 +57,8 @@ func (c *Copy) keepSet(ctx context.Context) {
 
 // advanceSet takes the next step, and reports whether there was one. The caller holds the lock.
 func (c *Copy) advanceSet(ctx context.Context) bool {
-	term, second := c.term, c.second
+	term := c.term
+	second := c.second
 	switch {
 	case c.standing == alone && c.has >= 0 && len(c.entryLog.entries)-c.has <= batch: // else clients would wait for a long copy
 		c.standing = awaited

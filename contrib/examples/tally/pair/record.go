@@ -93,7 +93,8 @@ type Result struct {
 // Compare compares records with a copy. It ignores pauses that ended before since.
 func Compare(records []Record, retained []Entry, since time.Time) Result {
 	v := Result{Acknowledged: len(records)}
-	there, highest := map[Entry]bool{}, map[string]uint64{}
+	there := map[Entry]bool{}
+	highest := map[string]uint64{}
 	for _, e := range retained {
 		there[Entry{Client: e.Client, Number: e.Number}] = true
 		if e.Number <= highest[e.Client] {
@@ -107,7 +108,8 @@ func Compare(records []Record, retained []Entry, since time.Time) Result {
 			v.Lost++
 		}
 		if i > 0 && r.At.After(since) && r.At.Sub(records[i-1].At) > v.Pause {
-			v.Pause, v.Until = r.At.Sub(records[i-1].At), r.At
+			v.Pause = r.At.Sub(records[i-1].At)
+			v.Until = r.At
 		}
 	}
 

@@ -70,20 +70,24 @@ func (c *Copy) send(ctx context.Context, k *Conn, m message) error {
 		if !c.primary || m.Term != c.term {
 			return fmt.Errorf("%w, in term %d", errNotHere, m.Term)
 		}
-		if c.dropSecondary(); c.standing == removing { // the newest follower is the vice; a member must not clear its copy
+		c.dropSecondary()
+		if c.standing == removing { // the newest follower is the vice; a member must not clear its copy
 			return errors.New("the last secondary leaves the in-sync set first")
 		}
-		c.second, c.secondaryConn = m.Who, k
+		c.second = m.Who
+		c.secondaryConn = k
 		go c.listen(k)
 	}
-	next, anew := m.Extent.Count, !c.entryLog.agrees(m.Extent)
+	next := m.Extent.Count
+	anew := !c.entryLog.agrees(m.Extent)
 	if anew {
 		next = 0
 	}
 	for next <= len(c.entryLog.entries) {
 		out := message{Term: c.term, Extent: c.entryLog.extent(), Anew: anew}
 		out.Add = c.entryLog.entries[next:min(next+batch, out.Extent.Count)]
-		next, anew = next+len(out.Add), false
+		next = next + len(out.Add)
+		anew = false
 		c.mu.Unlock()
 		err := k.out.Encode(out)
 		c.mu.Lock()
@@ -134,7 +138,8 @@ func (c *Copy) receive(ctx context.Context, address string, term uint64) error {
 	defer func() {
 		_ = k.Close()
 		if c.upstream == k {
-			c.upstream, c.inStep = nil, false
+			c.upstream = nil
+			c.inStep = false
 		}
 	}()
 	err = k.out.Encode(message{Do: "follow", Term: term, Who: c.node, Extent: c.entryLog.extent()})

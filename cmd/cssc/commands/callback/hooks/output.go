@@ -27,7 +27,8 @@ func copyOutput(to io.Writer, from io.Reader, hook string) {
 	for lines, end := 0, time.Now().Add(outputWindow); ; lines++ {
 		line, err := reader.ReadSlice('\n')
 		if time.Now().After(end) {
-			lines, end = 0, time.Now().Add(outputWindow)
+			lines = 0
+			end = time.Now().Add(outputWindow)
 		}
 		switch {
 		case len(line) == 0:

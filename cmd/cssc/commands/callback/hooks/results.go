@@ -79,7 +79,8 @@ func (t *Tracker) Failures() string {
 			texts = append(texts, fmt.Sprintf("hook %s failed for %s: %v", r.hook, r.state, r.err))
 		}
 	}
-	if slices.Sort(texts); len(texts) > maxNamed {
+	slices.Sort(texts)
+	if len(texts) > maxNamed {
 		texts = append(texts[:maxNamed], fmt.Sprintf("and %d more", len(texts)-maxNamed))
 	}
 

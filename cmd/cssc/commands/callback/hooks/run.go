@@ -80,7 +80,9 @@ func start(words []string, hook config.Hook, output *os.File) (*exec.Cmd, error)
 	}
 	words, hidden := shell.HideText(words)
 	command := exec.Command(words[0], words[1:]...) //nolint:gosec,noctx // the configuration names it, and it is never killed
-	command.Dir, command.Stdout, command.Stderr = "/", output, output
+	command.Dir = "/"
+	command.Stdout = output
+	command.Stderr = output
 	command.Env = []string{
 		"PATH=" + os.Getenv("PATH"), "LANG=" + os.Getenv("LANG"), "HOME=" + account.HomeDir, "USER=" + name, "LOGNAME=" + name,
 	}

@@ -62,7 +62,8 @@ type Tracker struct {
 // Step returns the first due call in the order of the entries, or nil. The next one needs a new observation, because the node may
 // lose its role during a command.
 func (t *Tracker) Step(seen Observation) (due *Call) {
-	next, results := map[string]phase{}, map[string]*result{}
+	next := map[string]phase{}
+	results := map[string]*result{}
 	for _, hook := range seen.Hooks {
 		if hook.Node != "" && hook.Node != seen.Node {
 			continue
@@ -79,7 +80,8 @@ func (t *Tracker) Step(seen Observation) (due *Call) {
 			next[key] = now
 		case due == nil:
 			results[key] = results[key].next(hook.Name, now.state)
-			next[key], due = now, &Call{hook, now.state, results[key]}
+			due = &Call{hook, now.state, results[key]}
+			next[key] = now
 		case isSame:
 			next[key] = now
 		default:
@@ -87,13 +89,15 @@ func (t *Tracker) Step(seen Observation) (due *Call) {
 			next[key] = last
 		}
 	}
-	t.phases, t.results = next, results
+	t.phases = next
+	t.results = results
 
 	return due
 }
 
 func (o Observation) phaseOf(hook config.Hook, last phase) phase {
-	s, isByRole := o.Status, !hook.Address.IsValid()
+	s := o.Status
+	isByRole := !hook.Address.IsValid()
 	switch wasMaster := last.state == config.HookMaster; {
 	case o.IsEnding:
 		return phase{state: config.HookStop}

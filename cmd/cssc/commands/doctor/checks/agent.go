@@ -171,7 +171,8 @@ func silentNodes(f Facts) []Result {
 		}
 	}
 	if len(silent) > 1 && len(present) == 0 {
-		text, own := "this node cannot reach any other node: "+joined(silent)+"; check this node first", ownNetworkProblem(f)
+		text := "this node cannot reach any other node: " + joined(silent) + "; check this node first"
+		own := ownNetworkProblem(f)
 		if own.Kind != "" {
 			text += ": " + own.Text
 		}
@@ -279,7 +280,8 @@ func nodes(f Facts) []Result {
 // checkUnheard reports a node that answers requests, but does not follow the master or is not heard by it. It names UDP only
 // if the messages of the election are missing.
 func checkUnheard(f Facts, other Other) Result {
-	master, node := f.Agent.Value.Master, nodeOf(f, other.Node)
+	master := f.Agent.Value.Master
+	node := nodeOf(f, other.Node)
 	open := fmt.Sprintf("check that %s is open for UDP in both directions, starting with the firewall of %s", node.Address, node.Node)
 	const evidence = "although it is reachable over TCP: the election uses UDP"
 	switch {
@@ -330,7 +332,8 @@ func fitness(f Facts) []Result {
 		recovery[other.Node] = other.Recovery
 	}
 	for _, node := range a.Nodes {
-		if node.Faults = takeover.Unexpected(node.Faults); !node.Alive || node.IsFit() {
+		node.Faults = takeover.Unexpected(node.Faults)
+		if !node.Alive || node.IsFit() {
 			continue
 		}
 		text := fmt.Sprintf("%s is unhealthy: %s", node.Node, levels.DescribeFaults(node.Faults))

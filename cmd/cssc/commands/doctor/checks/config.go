@@ -104,7 +104,8 @@ func configDrift(f Facts) []Result {
 // configGroups returns the nodes with the configuration of this node, itself included, and the largest group of others
 // that agree. Hashes that this node does not know come from the other nodes' views.
 func configGroups(f Facts) (equal, agreed []levels.NodeID) {
-	hashes, own := map[levels.NodeID]string{}, ""
+	hashes := map[levels.NodeID]string{}
+	own := ""
 	views := lists.Map(f.Others, func(other Other) []levels.NodeView { return other.Nodes })
 	for _, node := range slices.Concat(f.Agent.Value.Nodes, slices.Concat(views...)) {
 		hashes[node.Node] = cmp.Or(hashes[node.Node], node.ConfigHash)
@@ -175,7 +176,8 @@ func limits(f Facts) []Result {
 // memberLimits compares systemd's time limits of a unit with the agent's.
 func memberLimits(c machine.Config, member Member) []Result {
 	up, down := sequencesOf(member.Target)
-	start, stop := limitOf(c, up, member), limitOf(c, down, member)
+	start := limitOf(c, up, member)
+	stop := limitOf(c, down, member)
 	edit := fmt.Sprintf("lower the first limit: systemctl edit %s; or raise the second in cssc.toml: [sequence.", shell.Quote(member.Name))
 	var results []Result
 	if member.Start > start {

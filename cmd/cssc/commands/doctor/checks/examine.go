@@ -91,7 +91,8 @@ func examineGroup(f Facts, known []Result) (results []Result) {
 	if !f.Agent.ok() || !f.Agent.Value.IsServing() {
 		summary = fail(cmp.Or(f.Agent.Why, "group "+f.Group+" does not serve"), "details: cssc status")
 	}
-	if summary.Check = "groups"; !f.Agent.ok() {
+	summary.Check = "groups"
+	if !f.Agent.ok() {
 		return []Result{summary}
 	}
 	reword := func(text string) string { return advice.InGroup(f.Group, text) }
@@ -99,7 +100,8 @@ func examineGroup(f Facts, known []Result) (results []Result) {
 		return slices.Contains([]string{"agent", "drift", "nodes", "quorum", "fitness", "limits", "guard", "state"}, c.name)
 	})) {
 		if (r.Verdict != Pass || r.IsNote) && !slices.ContainsFunc(known, func(other Result) bool { return other.Text == r.Text }) {
-			r.Text, r.Do = "group "+f.Group+": "+reword(r.Text), lists.Map(r.Do, reword)
+			r.Text = "group " + f.Group + ": " + reword(r.Text)
+			r.Do = lists.Map(r.Do, reword)
 			results = append(results, r)
 		}
 	}

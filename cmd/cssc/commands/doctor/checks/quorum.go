@@ -54,7 +54,8 @@ func quorum(f Facts) []Result {
 		if !node.Alive || (!node.Vote && node.Node != a.Master && node.Node != a.Vice) {
 			continue
 		}
-		if checked++; checked <= maxNodes {
+		checked++
+		if checked <= maxNodes {
 			results = append(results, checkLoss(f, node))
 		}
 	}
@@ -70,7 +71,8 @@ func masterOfOthers(f Facts) (master levels.NodeID, followers string) {
 	var names []levels.NodeID
 	for _, other := range f.Others {
 		if other.Master != "" && (master == "" || master == other.Master) {
-			master, names = other.Master, append(names, other.Node)
+			master = other.Master
+			names = append(names, other.Node)
 		}
 	}
 	if len(names) == 1 && names[0] == master {
@@ -85,7 +87,8 @@ func checkLoss(f Facts, node levels.NodeView) Result {
 	a := f.Agent.Value
 	left, all := takeover.Of(&a.Status).VotesWithout(node.Node)
 	unsaved := diagnose.NodeNames(a.Nodes, func(n levels.NodeView) bool { return n.Node != node.Node && n.Vote && diagnose.CannotVote(n) })
-	name, enough := string(node.Node), 2*left > all
+	name := string(node.Node)
+	enough := 2*left > all
 	words := "if " + name + " is lost: "
 	if node.Node == a.Master {
 		words = "if " + name + ", the master, is lost: "
@@ -120,7 +123,8 @@ func checkLoss(f Facts, node levels.NodeView) Result {
 // checkTakeover completes the words about the loss of the master, which leaves a quorum.
 func checkTakeover(f Facts, words string) Result {
 	a := f.Agent.Value
-	name, able := string(a.Master), successors(a, a.Master)
+	name := string(a.Master)
+	able := successors(a, a.Master)
 	if len(able) == 0 {
 		return warn(words+"but no node could take over", successorHints(a, a.Master)...)
 	}

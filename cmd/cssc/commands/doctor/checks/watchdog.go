@@ -28,7 +28,8 @@ func hasGuardWatchdog(f Facts) bool {
 
 // guardWatchdog checks the hardware watchdog of the guard, and says what it cannot prove.
 func guardWatchdog(f Facts) []Result {
-	settings, device := f.Config.Value.Mastership, f.Watchdog
+	settings := f.Config.Value.Mastership
+	device := f.Watchdog
 	results := []Result{watchdogState(f)}
 	if !device.Exists {
 		return results
@@ -57,7 +58,8 @@ func guardWatchdog(f Facts) []Result {
 
 // watchdogState takes the guard's verdict from the agent, because opening the device would start it.
 func watchdogState(f Facts) Result {
-	path, problems := f.Config.Value.Mastership.Watchdog, f.Agent.Value.Attention
+	path := f.Config.Value.Mastership.Watchdog
+	problems := f.Agent.Value.Attention
 	at := slices.IndexFunc(problems, func(p levels.Problem) bool { return p.Kind == levels.ProblemWatchdogFailed })
 	switch {
 	case at >= 0:

@@ -169,8 +169,11 @@ func (b *Builder) Add(array, comment string, fields ...Field) error {
 // Set sets a key of a table such as [mastership]. If the text has another value or cssc refuses this one, Set changes nothing
 // and returns the reason.
 func (b *Builder) Set(table string, field Field) error {
-	line, layout, path := assignments(field), tomltext.Scan(b.text), tomltext.KeyPath(table, field.Key)
-	text, at := b.text+"\n["+table+"]\n", -1
+	line := assignments(field)
+	layout := tomltext.Scan(b.text)
+	path := tomltext.KeyPath(table, field.Key)
+	text := b.text + "\n[" + table + "]\n"
+	at := -1
 	for _, statement := range layout.Statements {
 		written := b.text[statement.Start:statement.End]
 		switch {
@@ -179,7 +182,8 @@ func (b *Builder) Set(table string, field Field) error {
 		case statement.Path == path:
 			return fmt.Errorf("the cluster has %s already", written)
 		case statement.Path == table && written[0] == '[':
-			text, at = b.text, statement.End+strings.IndexByte(b.text[statement.End:], '\n')+1
+			text = b.text
+			at = statement.End + strings.IndexByte(b.text[statement.End:], '\n') + 1
 		}
 	}
 	if at < 0 {
@@ -192,7 +196,8 @@ func (b *Builder) Set(table string, field Field) error {
 
 // OrderNodes exchanges the [[node]] entries with these names, so that they are in this order. It reports whether the text allows that.
 func (b *Builder) OrderNodes(order []string) bool {
-	listed, statements := config.NodeNames(b.text), tomltext.Scan(b.text).Statements
+	listed := config.NodeNames(b.text)
+	statements := tomltext.Scan(b.text).Statements
 	var slots []tomltext.Span
 	entries := map[string]string{}
 	for i, name := range listed {
@@ -201,7 +206,8 @@ func (b *Builder) OrderNodes(order []string) bool {
 		if len(own) > 0 && slices.Contains(order, string(name)) {
 			end := own[len(own)-1].End
 			slot := tomltext.Span{Start: own[0].Start, End: end + strings.IndexByte(b.text[end:], '\n')}
-			slots, entries[string(name)] = append(slots, slot), b.text[slot.Start:slot.End]
+			slots = append(slots, slot)
+			entries[string(name)] = b.text[slot.Start:slot.End]
 		}
 	}
 	if len(slots) != len(order) { // the entries are inline tables, or in conf.d
@@ -257,10 +263,12 @@ func (b *Builder) Secret(path string, values map[string]string) {
 func (b *Builder) Notef(kind Kind, place Place, format string, args ...any) {
 	finding := Finding{Kind: kind, Place: place, Text: fmt.Sprintf(format, args...)}
 	if kind == Usual {
-		finding.Kind, finding.IsGeneral = Differs, true
+		finding.Kind = Differs
+		finding.IsGeneral = true
 	}
 	if !b.noted[finding] {
-		b.noted[finding], b.result.Findings = true, append(b.result.Findings, finding)
+		b.result.Findings = append(b.result.Findings, finding)
+		b.noted[finding] = true
 	}
 }
 

@@ -19,7 +19,8 @@ var notGroupPattern = regexp.MustCompile(`[^a-z0-9_-]+`)
 // Clone returns a builder for an attempt that may be discarded.
 func (b *Builder) Clone() *Builder {
 	clone := *b
-	clone.noted, clone.result.Findings = maps.Clone(b.noted), slices.Clone(b.result.Findings)
+	clone.noted = maps.Clone(b.noted)
+	clone.result.Findings = slices.Clone(b.result.Findings)
 
 	return &clone
 }
@@ -44,7 +45,8 @@ func (b *Builder) AddGroup(id, prefer string, failback time.Duration) {
 		_, text, _ := strings.Cut(err.Error(), ": ")
 		b.RefuseGroupsf("%s", cmp.Or(text, err.Error()))
 	}
-	b.Group, b.groups = name, append(b.groups, name)
+	b.Group = name
+	b.groups = append(b.groups, name)
 }
 
 // groupOf returns the key group of an entry. The old tools say for whom a check or a clone counts, so it must not count for all groups.

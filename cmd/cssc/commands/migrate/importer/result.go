@@ -115,7 +115,8 @@ func (r Result) Brief() string {
 		hidden = len(r.Findings)
 	)
 	for _, kind := range kinds() {
-		shown, repeats := lists.Filter(r.Of(kind), func(f Finding) bool { return f.Kind != Same && !f.IsGeneral }), map[string]int{}
+		shown := lists.Filter(r.Of(kind), func(f Finding) bool { return f.Kind != Same && !f.IsGeneral })
+		repeats := map[string]int{}
 		for _, finding := range shown {
 			repeats[finding.Text]++
 		}

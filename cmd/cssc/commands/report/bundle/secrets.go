@@ -147,7 +147,8 @@ func joinContinuedLines(data []byte) []byte {
 	if !bytes.Contains(data, []byte("\\\n")) && !bytes.Contains(data, []byte("\\\r\n")) {
 		return data
 	}
-	out, joined := make([]byte, 0, len(data)), []byte(nil)
+	out := make([]byte, 0, len(data))
+	joined := []byte(nil)
 	for line := range bytes.Lines(data) {
 		text := bytes.TrimSpace(line)
 		if len(text) > 0 && (text[0] == '#' || text[0] == ';') {
@@ -163,7 +164,8 @@ func joinContinuedLines(data []byte) []byte {
 
 			continue
 		}
-		out, joined = append(append(out, joined...), line...), nil
+		out = append(append(out, joined...), line...)
+		joined = nil
 	}
 
 	return append(out, joined...)
@@ -188,9 +190,11 @@ func (s Secrets) redactJSON(data []byte) (clean []byte, count int) {
 			}
 			redacted, found := s.redactText([]byte(text))
 			if isSecret && !isName && text != "" && text != redactedText {
-				redacted, found = []byte(redactedText), 1
+				redacted = []byte(redactedText)
+				found = 1
 			}
-			if count += found; found > 0 {
+			count += found
+			if found > 0 {
 				token, _ = json.Marshal(string(redacted)) // a string has no error
 			}
 		case isSecret && (token[0] == '-' || token[0] >= '0' && token[0] <= '9'):

@@ -99,7 +99,8 @@ func (t *translation) isNew(r *router, a address, seen map[netip.Addr]*router) b
 
 		return false
 	case !isSeen:
-		if seen[a.ip.Addr()] = r; slices.ContainsFunc(r.all, func(i *instance) bool { return !i.has(a) }) {
+		seen[a.ip.Addr()] = r
+		if slices.ContainsFunc(r.all, func(i *instance) bool { return !i.has(a) }) {
 			t.Notef(importer.Fault, a.Place, "%s is not in all files of instance %s; now every node can get it", a.ip, r.name)
 		}
 	case owner == nil:
@@ -144,14 +145,16 @@ func (t *translation) place(r *router, i *instance, a address) placement {
 // writeAddressList halves a list that cssc refuses, so that only the refused addresses are lost.
 func (t *translation) writeAddressList(r *router, p placement, list []address) {
 	ips := lists.Map(list, func(a address) string { return a.ip.String() })
-	fields, role := []importer.Field{importer.F("ips", ips)}, "master"
+	fields := []importer.Field{importer.F("ips", ips)}
+	role := "master"
 	if len(ips) == 1 {
 		fields[0] = importer.F("ip", ips[0])
 	}
 	fields = append(fields, importer.F("interface", p.device), importer.F("label", p.label), importer.F("mac", p.mac),
 		importer.UnlessZero("source", p.isSource))
 	if r.isVice {
-		fields, role = append(fields, importer.F("role", "vice"), importer.F("fallback", true)), "vice"
+		fields = append(fields, importer.F("role", "vice"), importer.F("fallback", true))
+		role = "vice"
 	}
 	switch err := t.Add("address", fmt.Sprintf("instance %s, from %s", r.name, list[0].Place), fields...); {
 	case err == nil:
@@ -206,7 +209,9 @@ func (t *translation) writeRoutes(key string, of func(*instance) []*statement, p
 					t.Notef(importer.Lost, s.Place, "virtual_rules: no rule can select the interface of a virtual MAC; select by from or to instead")
 				default:
 					t.noteNodeIn(s.Place, text)
-					seen[entry], texts, places = true, append(texts, text), append(places, s.Place)
+					seen[entry] = true
+					texts = append(texts, text)
+					places = append(places, s.Place)
 				}
 			}
 		}

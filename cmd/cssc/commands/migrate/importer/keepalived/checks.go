@@ -31,7 +31,8 @@ func (t *translation) writeChecks() (hasMinor bool) {
 			}
 		}
 	}
-	penalties, removesAddresses := map[int]bool{}, false
+	penalties := map[int]bool{}
+	removesAddresses := false
 	for _, key := range order {
 		all := uses[key]
 		first := all[max(0, slices.IndexFunc(all, func(u use) bool { return u.weight == 0 }))]
@@ -49,7 +50,8 @@ func (t *translation) writeChecks() (hasMinor bool) {
 		t.Notef(importer.Differs, importer.Place{},
 			"if a check without a weight fails on all nodes, keepalived removes the addresses, but cssc leaves them on the master")
 	}
-	if delete(penalties, 0); len(penalties) > 1 {
+	delete(penalties, 0)
+	if len(penalties) > 1 {
 		t.Notef(importer.Differs, importer.Place{}, "if minor checks fail on several nodes, their number decides, not the sum of their weights")
 	}
 
@@ -167,7 +169,8 @@ func (t *translation) writeCheck(u use, all []use, more ...importer.Field) bool 
 
 			return false
 		}
-		if fields = append(fields, importer.F("link", p.name)); u.weight != 0 {
+		fields = append(fields, importer.F("link", p.name))
+		if u.weight != 0 {
 			fields = append(fields, importer.F("minor", true))
 		}
 
@@ -178,8 +181,10 @@ func (t *translation) writeCheck(u use, all []use, more ...importer.Field) bool 
 	if u.isReverse {
 		command = append([]string{"/bin/sh", "-c", `! "$@"`, "not"}, command...)
 	}
-	interval, timeout := min(max(p.interval, 100*time.Millisecond), time.Hour), min(max(p.timeout, 10*time.Millisecond), time.Hour)
-	fall, rise := min(p.fall, 100), min(p.rise, 100)
+	interval := min(max(p.interval, 100*time.Millisecond), time.Hour)
+	timeout := min(max(p.timeout, 10*time.Millisecond), time.Hour)
+	fall := min(p.fall, 100)
+	rise := min(p.rise, 100)
 	if interval != p.interval || timeout != p.timeout || fall != p.fall || rise != p.rise {
 		t.Notef(importer.Differs, p.Place, "%s: its times and counts are cut to the limits of a check", p)
 	}
@@ -216,7 +221,8 @@ func (t *translation) checkName(p *probe) string {
 // compareUses notes where the nodes differ, because a check is the same on all of them.
 func (t *translation) compareUses(first use, all []use) {
 	for _, u := range all {
-		a, b := first.probe, u.probe
+		a := first.probe
+		b := u.probe
 		t.reviewScript(b.script) // each node has its own copy of the script
 		switch {
 		case !slices.Equal(a.command, b.command) || u.isReverse != first.isReverse:

@@ -44,7 +44,8 @@ func (t *translation) read(source Source) (lines []line, ids []string, err error
 	}
 	for _, l := range conf.Lines {
 		at := source.place(l.Place)
-		lines, t.scripts[at.File] = append(lines, line{at, string(l.Text)}), conf.Scripts
+		lines = append(lines, line{at, string(l.Text)})
+		t.scripts[at.File] = conf.Scripts
 	}
 	for _, note := range conf.Notes {
 		t.noteOnFile(source, note)
@@ -70,7 +71,8 @@ func (t *translation) noteOnFile(source Source, note keepalivedconf.Note) {
 			return
 		}
 		first := cmp.Or(t.includers[note.Subject], source.Path)
-		if t.includers[note.Subject] = first; first != source.Path {
+		t.includers[note.Subject] = first
+		if first != source.Path {
 			t.Notef(importer.Todo, at, "%s also includes %s; if the nodes' copies of that differ, give each file its own", first, note.Subject)
 		}
 	}

@@ -39,9 +39,11 @@ func (t *translation) writeGroups(sets [][]*router) {
 			t.writeGroup(set[0])
 		}
 		t.routers = lists.Map(set, func(r *router) *router { return &router{instance: r.instance, all: r.all} })
-		t.hasMasterAddress, groups = false, append(groups, t.Group)
+		t.hasMasterAddress = false
+		groups = append(groups, t.Group)
 		t.writeRouters()
-		if t.writeHooks(); !t.hasMasterAddress {
+		t.writeHooks()
+		if !t.hasMasterAddress {
 			t.RefuseGroupsf("instance %s has no address of its own", set[0].name)
 		}
 	}
@@ -54,7 +56,8 @@ func (t *translation) writeGroups(sets [][]*router) {
 }
 
 func (t *translation) writeGroup(r *router) {
-	id, prefer := r.name, ""
+	id := r.name
+	prefer := ""
 	if r.group != nil {
 		id = r.group.name
 	}

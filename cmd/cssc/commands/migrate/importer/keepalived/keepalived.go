@@ -206,7 +206,8 @@ func (t *translation) load(source Source) (*machine, error) {
 		return nil, err
 	}
 	m, err := readMachine(t.Builder, source.place(keepalivedconf.Place{File: source.Path}).File, source.Supply.ScriptUser, statements)
-	m.name, m.isNamed = source.Node, source.Node != ""
+	m.name = source.Node
+	m.isNamed = source.Node != ""
 	m.scriptUser = cmp.Or(m.scriptUser, source.Supply.ScriptUser)
 	m.pacesAnnouncements = slices.ContainsFunc(lines, func(l line) bool { return pacingPattern.MatchString(l.text) })
 

@@ -48,7 +48,9 @@ func (t *translation) nameMachines() error {
 	for i, m := range t.machines {
 		switch {
 		case !m.isNamed && len(free) == 1:
-			m.name, m.isNamed, free = free[0], true, nil
+			m.name = free[0]
+			m.isNamed = true
+			free = nil
 		case !m.isNamed:
 		case !namePattern.MatchString(m.name), t.base.Exists() && !slices.Contains(t.eligibleNodes(), m.name):
 			return m.Errorf("%.80q is not a node that can be master; name the file's node, as in NODE=%s", m.name, m.File)
@@ -62,7 +64,8 @@ func (t *translation) nameMachines() error {
 
 // recognize returns the node of the cluster that a file belongs to, or "".
 func (t *translation) recognize(m *machine) string {
-	source, names := t.addressOf(m), []string{shortName(filepath.Base(m.File)), filepath.Base(filepath.Dir(m.File))}
+	source := t.addressOf(m)
+	names := []string{shortName(filepath.Base(m.File)), filepath.Base(filepath.Dir(m.File))}
 	if t.hasOwnID(m) {
 		names = append(names, m.routerID)
 	}
@@ -148,14 +151,17 @@ func (t *translation) writeNodes() {
 
 		return
 	}
-	nodes, peers, lead := []importer.Node(nil), t.peers(), t.lead()
+	nodes := []importer.Node(nil)
+	peers := t.peers()
+	lead := t.lead()
 	for n, m := range t.machines {
 		if !m.isNamed && t.hasOwnID(m) && !slices.ContainsFunc(t.machines, func(other *machine) bool { return other.name == m.routerID }) {
 			m.name = m.routerID
 		}
 		nodes = append(nodes, importer.Node{Name: m.name, Comment: "from " + m.File})
 		if ip := t.addressOf(m); slices.Contains(peers, ip) {
-			nodes[n].Address, peers = ip, slices.DeleteFunc(peers, func(peer string) bool { return peer == ip })
+			nodes[n].Address = ip
+			peers = slices.DeleteFunc(peers, func(peer string) bool { return peer == ip })
 		}
 	}
 	if len(t.machines) == 1 || !slices.ContainsFunc(nodes, func(n importer.Node) bool { return n.Address == "" }) {
@@ -181,7 +187,8 @@ func (t *translation) writeNodes() {
 		m.name = own[n].Name
 	}
 	t.Cluster(safeName(lead.name, "keepalived"), nodes)
-	t.nodeCount, t.nodes = len(nodes), lists.Map(nodes, func(node importer.Node) string { return node.Name })
+	t.nodeCount = len(nodes)
+	t.nodes = lists.Map(nodes, func(node importer.Node) string { return node.Name })
 }
 
 // fillIn gives the nodes placeholders for what the files do not reveal.
@@ -196,7 +203,8 @@ func (t *translation) fillIn(nodes []importer.Node) {
 			}
 		}
 		if node.Address == "" {
-			node.Address, unknown = fmt.Sprintf("fill-in-%d.invalid", n+1), append(unknown, node.Name)
+			node.Address = fmt.Sprintf("fill-in-%d.invalid", n+1)
+			unknown = append(unknown, node.Name)
 		}
 		if !slices.ContainsFunc(t.machines, func(m *machine) bool { return m.isNamed && m.name == node.Name }) {
 			names = append(names, node.Name)
@@ -214,8 +222,10 @@ func (t *translation) fillIn(nodes []importer.Node) {
 
 // compareOrder notes whether the cluster prefers the same nodes as the priorities do.
 func (t *translation) compareOrder() {
-	lead, nodes := t.lead(), t.eligibleNodes()
-	at, kind := lead.at("priority"), importer.Differs
+	lead := t.lead()
+	nodes := t.eligibleNodes()
+	at := lead.at("priority")
+	kind := importer.Differs
 	if lead.preempts() {
 		kind = importer.Lost
 	}
@@ -296,7 +306,8 @@ func (t *translation) writeMastership(hasMinorChecks bool) {
 	if (returns || hasMinorChecks) && t.set(at, "flap_limit", 0) {
 		t.Notef(importer.Same, at, "flap_limit = 0: cssc fails over as often as a fault comes and goes; remove the key to limit that")
 	}
-	lease, kind := cmp.Or(t.base.Config.Mastership.Lease, 2*time.Second), importer.Usual
+	lease := cmp.Or(t.base.Config.Mastership.Lease, 2*time.Second)
+	kind := importer.Usual
 	if lease > 3*lead.advert {
 		kind = importer.Differs
 	}

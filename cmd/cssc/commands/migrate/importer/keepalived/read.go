@@ -104,7 +104,8 @@ func (r *reader) global(s *statement) bool {
 
 		return false // it has a remark
 	case "notification_email":
-		r.mail.Place, r.mail.recipients = s.Place, append(r.mail.recipients, allWords(s.block)...)
+		r.mail.Place = s.Place
+		r.mail.recipients = append(r.mail.recipients, allWords(s.block)...)
 	case "notification_email_from":
 		r.mail.sender = s.word(1)
 	case "smtp_server":
@@ -240,7 +241,8 @@ func (r *reader) resolved(tracks []track) (found []track) {
 			continue
 		}
 		t.probe.isMentioned = true
-		if t.weighting = t.probe.weighting; t.word(1) == "weight" {
+		t.weighting = t.probe.weighting
+		if t.word(1) == "weight" {
 			r.weight(t.statement, 2, &t.weighting)
 		}
 		if !slices.ContainsFunc(found, func(other track) bool { return other.probe.String() == t.probe.String() }) {

@@ -42,7 +42,8 @@ func (r *reader) election(i *instance, s *statement) bool {
 	switch s.keyword() {
 	case "state":
 		state := r.value(s, 1)
-		if i.startsAsMaster = i.startsAsMaster || state == "MASTER"; state != "MASTER" && state != "BACKUP" {
+		i.startsAsMaster = i.startsAsMaster || state == "MASTER"
+		if state != "MASTER" && state != "BACKUP" {
 			r.Notef(importer.Fault, s.Place, "keepalived does not know the state %.40q, and takes BACKUP", state)
 		}
 	case "virtual_router_id":
@@ -134,7 +135,8 @@ func (r *reader) address(i *instance, s *statement) {
 			n++
 			a.isDeprecated = s.word(n) != "forever" // any other lifetime ends
 		case "brd", "broadcast", "scope":
-			if n++; s.word(n) != "global" {
+			n++
+			if s.word(n) != "global" {
 				r.Notef(importer.Differs, s.Place, "%s is added without %s %.40s", a.ip, option, s.word(n))
 			}
 		case "peer":

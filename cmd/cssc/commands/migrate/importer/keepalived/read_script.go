@@ -141,7 +141,8 @@ type processMatch struct {
 }
 
 func (r *reader) process(block *statement) {
-	p, match := newProbe(processProbe, block), processMatch{least: 1, most: math.MaxInt32}
+	p := newProbe(processProbe, block)
+	match := processMatch{least: 1, most: math.MaxInt32}
 	var fork, terminate time.Duration
 	r.each(inProcess, block, func(s *statement) bool {
 		switch s.keyword() {
@@ -170,8 +171,10 @@ func (r *reader) process(block *statement) {
 
 		return true
 	})
-	p.command, p.user = match.command(), "root"
-	p.rise, p.fall = 1+int(math.Ceil(fork.Seconds())), 1+int(math.Ceil(terminate.Seconds()))
+	p.command = match.command()
+	p.user = "root"
+	p.rise = 1 + int(math.Ceil(fork.Seconds()))
+	p.fall = 1 + int(math.Ceil(terminate.Seconds()))
 	r.addProbe(p)
 }
 

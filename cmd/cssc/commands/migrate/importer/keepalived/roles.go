@@ -79,7 +79,8 @@ func (t *translation) matchInstances() {
 		for _, i := range m.instances {
 			at := slices.IndexFunc(t.routers, func(r *router) bool { return r.on(m) == nil && r.all[0].competesWith(i) })
 			if at < 0 {
-				at, t.routers = len(t.routers), append(t.routers, &router{})
+				at = len(t.routers)
+				t.routers = append(t.routers, &router{})
 			}
 			t.routers[at].all = append(t.routers[at].all, i)
 		}

@@ -35,7 +35,8 @@ func (t *translation) reviewScript(s script) {
 	text := strings.Join(s.command, " ")
 	t.noteNodeIn(s.Place, text)
 	if content, isKnown := t.scriptText(s.Place, s.command[0]); isKnown {
-		if text += "\n" + content; !strings.HasPrefix(content, "#!") {
+		text += "\n" + content
+		if !strings.HasPrefix(content, "#!") {
 			t.Notef(importer.Fault, s.Place, "%s does not begin with #!, which keepalived may take for a success without running it; "+
 				"add #!/bin/sh, and test the script", s.command[0])
 		}
@@ -122,7 +123,8 @@ func (t *translation) hooks() (all []*nodeHook) {
 		for _, i := range r.all {
 			all = append(all, t.hooksOf(r, i.machine, &i.unit, "INSTANCE", i.healthy(0))...)
 			if i.group != nil && !done[i.group] {
-				done[i.group], ofGroups = true, append(ofGroups, t.hooksOf(r, i.machine, &i.group.unit, "GROUP", 0)...)
+				done[i.group] = true
+				ofGroups = append(ofGroups, t.hooksOf(r, i.machine, &i.group.unit, "GROUP", 0)...)
 			}
 		}
 	}

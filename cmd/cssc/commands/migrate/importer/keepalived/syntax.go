@@ -103,18 +103,24 @@ func splitQuoted(text string, escapes bool) (words []string, isValid bool) {
 			if escape == "" {
 				return nil, false
 			}
-			if i += len(escape) - 1; escapes {
+			i += len(escape) - 1
+			if escapes {
 				escape = unescape(escape[1:])
 			}
-			word, inWord = append(word, escape...), true
+			word = append(word, escape...)
+			inWord = true
 		case quote != 0 && c == quote:
 			quote = 0
 		case quote == 0 && (c == '"' || c == '\''):
-			quote, inWord = c, true
+			quote = c
+			inWord = true
 		case quote != 0 || c != ' ' && c != '\t':
-			word, inWord = append(word, c), true
+			word = append(word, c)
+			inWord = true
 		case inWord:
-			words, word, inWord = append(words, string(word)), nil, false
+			words = append(words, string(word))
+			word = nil
+			inWord = false
 		}
 	}
 	if inWord {
@@ -125,9 +131,11 @@ func splitQuoted(text string, escapes bool) (words []string, isValid bool) {
 }
 
 func unescape(code string) string {
-	digits, base := code, 8
+	digits := code
+	base := 8
 	if code[0] == 'x' {
-		digits, base = code[1:], 16
+		digits = code[1:]
+		base = 16
 	}
 	if number, err := strconv.ParseUint(digits, base, 8); err == nil {
 		return string([]byte{byte(number)})

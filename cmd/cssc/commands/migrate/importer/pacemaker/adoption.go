@@ -83,7 +83,8 @@ func (t *translation) offer(a *adoption, obstacle string, others ...*primitive) 
 }
 
 func (t *translation) adoptionObstacle(a *adoption) string {
-	steps, primary := a.steps(somePrimary, []string{someStandby}), t.Promoted[a.clone.id]
+	steps := a.steps(somePrimary, []string{someStandby})
+	primary := t.Promoted[a.clone.id]
 	isAltered := func(c command) bool { return plaintext.ForTerminal(c.line) != c.line }
 	isBeneath := func(p *primitive) bool { return p.kind == kindResource || p.kind == kindService }
 	// An order of stops makes the clone need its own clients.
@@ -125,8 +126,10 @@ func (t *translation) reportCommands() {
 	if !t.isAdopting {
 		return
 	}
-	first, nowhere := t.adoptions[0], importer.Place{}
-	primary, standbys := t.Promoted[first.clone.id], []string{someStandby}
+	first := t.adoptions[0]
+	nowhere := importer.Place{}
+	primary := t.Promoted[first.clone.id]
+	standbys := []string{someStandby}
 	if primary != "" {
 		standbys = lists.Filter(first.servers, func(node string) bool { return node != primary })
 	} else {

@@ -20,7 +20,8 @@ var namePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 // readProperties reads the options of the cluster and the defaults, and returns the cluster's name.
 func (t *translation) readProperties(cib *element) string {
 	name := "cluster"
-	t.isSymmetric, t.isFencingOn = true, true
+	t.isSymmetric = true
+	t.isFencingOn = true
 	for _, section := range cib.each("crm_config") {
 		pairs := t.settings(section, "cluster_property_set")
 		if namePattern.MatchString(pairs.peek("cluster-name")) && !t.Base.Exists() {
@@ -149,7 +150,8 @@ func (t *translation) preferredNodes() (order []string, scores map[string]int) {
 	adopted := lists.Filter(t.primitives, func(p *primitive) bool { return p.isAdopted })
 	for _, p := range slices.Concat(t.running(roleMaster), adopted) {
 		for _, node := range t.nodes {
-			if scores[node] = addScores(scores[node], p.scores[node]); !t.mayRun(p, node) {
+			scores[node] = addScores(scores[node], p.scores[node])
+			if !t.mayRun(p, node) {
 				scores[node] = -infinity
 			}
 		}
@@ -236,7 +238,8 @@ func (t *translation) set(e *element, table string, field importer.Field) bool {
 
 // writeMastership chooses the evidence on which a node takes over.
 func (t *translation) writeMastership(cib *element) {
-	voters, hasWitness := len(t.nodes), false
+	voters := len(t.nodes)
+	hasWitness := false
 	if base := t.Base.Config; t.Base.Exists() {
 		voters = lists.Count(base.Nodes, func(n config.Node) bool { return n.Vote })
 		hasWitness = base.Witness.Name != ""

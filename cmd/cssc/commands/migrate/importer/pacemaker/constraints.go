@@ -84,7 +84,8 @@ func (t *translation) relate(e *element, stateKey, state string, link func(a, b 
 			if !isFalse(set.get("sequential")) {
 				link(last, next, true)
 			}
-			last, whole.members = next, lists.AppendNew(whole.members, next.members...)
+			last = next
+			whole.members = lists.AppendNew(whole.members, next.members...)
 		}
 		if isFalse(set.get("require-all")) {
 			t.notef(importer.Differs, set, "require-all: cssc waits for all members of the set")
@@ -97,12 +98,15 @@ func (t *translation) relate(e *element, stateKey, state string, link func(a, b 
 func (t *translation) readOrder(e *element) {
 	isMandatory := cmp.Or(e.get("kind"), "Mandatory") == "Mandatory" && e.get("score") != "0"
 	e.get("score")
-	kind, text := importer.Same, "becomes the order of the entries and their levels"
+	kind := importer.Same
+	text := "becomes the order of the entries and their levels"
 	if isFalse(e.get("symmetrical")) || !isMandatory {
-		kind, text = importer.Differs, "always holds, and in reverse for stops"
+		kind = importer.Differs
+		text = "always holds, and in reverse for stops"
 	}
 	if isFalse(e.get("require-all")) {
-		kind, text = importer.Differs, "waits for the instance on the same node"
+		kind = importer.Differs
+		text = "waits for the instance on the same node"
 	}
 	var ordered [][2]operand
 	link := func(first, then operand, _ bool) {
@@ -110,13 +114,15 @@ func (t *translation) readOrder(e *element) {
 		case isStop(first) && isStop(then):
 			first, then = then, first
 		case isStop(first) || isStop(then):
-			kind, text = importer.Lost, "orders a start and a stop; cssc stops all services of the last master before it starts any"
+			kind = importer.Lost
+			text = "orders a start and a stop; cssc stops all services of the last master before it starts any"
 
 			return
 		}
 		ordered = append(ordered, [2]operand{first, then})
 		for _, p := range then.members {
-			if p.after = lists.AppendNew(p.after, first.members...); isMandatory {
+			p.after = lists.AppendNew(p.after, first.members...)
+			if isMandatory {
 				p.needs = lists.AppendNew(p.needs, first.members...)
 			}
 		}
@@ -131,19 +137,23 @@ func (t *translation) readOrder(e *element) {
 
 func (t *translation) readColocation(e *element) {
 	weight := score(e.get("score"))
-	kind, text := importer.Same, "holds, because the resources have one role"
+	kind := importer.Same
+	text := "holds, because the resources have one role"
 	switch {
 	case weight == 0:
 		t.settlef(importer.Fault, e, "%.80s has the score 0, and so no effect", e.get("id"))
 
 		return
 	case weight < 0:
-		kind, text = importer.Differs, "keeps resources apart; cssc can do that only for one group on the master and one on the vice"
+		kind = importer.Differs
+		text = "keeps resources apart; cssc can do that only for one group on the master and one on the vice"
 	case weight < infinity:
-		kind, text = importer.Differs, "is only a preference, but the resources always run together"
+		kind = importer.Differs
+		text = "is only a preference, but the resources always run together"
 	}
 	if isFalse(e.get("influence")) {
-		kind, text = importer.Differs, "has no influence, but under cssc a failure of either resource causes a failover"
+		kind = importer.Differs
+		text = "has no influence, but under cssc a failure of either resource causes a failover"
 	}
 	link := func(dependent, primary operand) {
 		for _, p := range dependent.members {
@@ -168,12 +178,14 @@ func (t *translation) readColocation(e *element) {
 
 // colocate records that the primitive follows or avoids another one in a role.
 func (p *primitive) colocate(other *primitive, role string, weight int) {
-	isPromoted, isReplica := isAmong(role, "master promoted"), isAmong(role, "slave unpromoted")
+	isPromoted := isAmong(role, "master promoted")
+	isReplica := isAmong(role, "slave unpromoted")
 	switch {
 	case other.isPromotable && (isReplica && weight > 0 || isPromoted && weight < 0):
 		p.followsReplica = true
 	case weight < 0:
-		p.avoids, other.avoids = lists.AppendNew(p.avoids, other), lists.AppendNew(other.avoids, p)
+		p.avoids = lists.AppendNew(p.avoids, other)
+		other.avoids = lists.AppendNew(other.avoids, p)
 	case (p.clone == nil || p.isPromotable) && (other.clone == nil || isPromoted):
 		p.join(other)
 	case weight == infinity && (p.kind == kindService || p.kind == kindResource) && !p.isPromotable && (!other.isPromotable || isPromoted):
@@ -212,16 +224,19 @@ func (t *translation) reportConstraints() {
 			return slices.ContainsFunc(t.byID[id], func(p *primitive) bool { return p.isOmitted && !p.isAdopted })
 		}
 		if i := slices.IndexFunc(ids, hasOmitted); i >= 0 && note.kind != importer.Lost {
-			note.kind, note.text = importer.Differs, "does not apply to what is left out of "+ids[i]
+			note.kind = importer.Differs
+			note.text = "does not apply to what is left out of " + ids[i]
 		} else if note.kind != importer.Lost && slices.ContainsFunc(note.ordered, spansRoles) {
-			note.kind, note.text = importer.Differs, "does not hold between resources with different roles"
+			note.kind = importer.Differs
+			note.text = "does not hold between resources with different roles"
 		}
 		t.notef(note.kind, e, "%.80s %.200s", e.get("id"), note.text)
 	}
 }
 
 func (t *translation) readLocation(e *element) {
-	members, id := t.subjects(e), e.get("id")
+	members := t.subjects(e)
+	id := e.get("id")
 	e.get("resource-discovery") // cssc probes on every eligible node
 	if strings.HasPrefix(id, "cli-") {
 		t.settlef(importer.Fault, e, "%.80s is left over from a move by hand, and is ignored; remove it with: pcs resource clear", id)
@@ -277,7 +292,8 @@ func (t *translation) readRule(rule *element, members []*primitive) {
 	var checks []*primitive
 	isKnown := len(rule.children) > 0
 	for _, e := range rule.children {
-		attribute, operation := e.get("attribute"), e.get("operation")
+		attribute := e.get("attribute")
+		operation := e.get("operation")
 		if len(rule.children) == 1 && attribute == "#uname" && isAmong(operation, "eq ne") && rule.has("score") {
 			t.prefer(rule, members, e.get("value"), operation == "eq", weight)
 
@@ -298,7 +314,8 @@ func (t *translation) readRule(rule *element, members []*primitive) {
 	}
 	for _, p := range checks {
 		p.readers = append(p.readers, members...)
-		p.isPreferred, p.isRequired = true, p.isRequired || weight == -infinity
+		p.isPreferred = true
+		p.isRequired = p.isRequired || weight == -infinity
 	}
 	t.settlef(importer.Differs, rule, "the rule %.80s becomes a [[check]]; if that fails on every node, the services keep running",
 		rule.get("id"))

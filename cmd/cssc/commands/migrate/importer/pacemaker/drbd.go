@@ -46,7 +46,8 @@ func (t *translation) recognizeDRBD() {
 }
 
 func (t *translation) recognizeMount(mount, device *primitive) {
-	directory, options := path.Clean(mount.parameters.peek("directory")), mount.parameters.peek("options")
+	directory := path.Clean(mount.parameters.peek("directory"))
+	options := mount.parameters.peek("options")
 	if len(config.ServicesOf(t.Base.Config.Services, unit.UnitNamePathEscape(directory)+".mount")) > 0 {
 		t.markAdopted(drbdProgram, device, mount)
 

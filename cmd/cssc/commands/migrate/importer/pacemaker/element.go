@@ -57,7 +57,8 @@ func (e *element) each(names ...string) []*element {
 	var found []*element
 	for _, child := range e.children {
 		if slices.Contains(names, child.name) {
-			child.isRead, found = true, append(found, child)
+			found = append(found, child)
+			child.isRead = true
 		}
 	}
 

@@ -42,7 +42,8 @@ func (t *translation) writePrimitives() {
 		}
 	}
 	for _, p := range order {
-		if t.omitIfDependent(p); p.isOmitted {
+		t.omitIfDependent(p)
+		if p.isOmitted {
 			continue
 		}
 		switch times := t.readOperations(p); p.kind {
@@ -73,7 +74,8 @@ func (t *translation) add(p *primitive, array string, fields ...importer.Field) 
 	if p.level > 0 || p.level == 0 && (p.kind == kindService || p.kind == kindAddress) {
 		fields = append(fields, importer.F("level", p.level))
 	}
-	t.builder.Group, t.builder.HasGroups = p.home, t.hasGroups
+	t.builder.Group = p.home
+	t.builder.HasGroups = t.hasGroups
 	if err := t.builder.Add(array, comment, fields...); err != nil {
 		t.omitf(importer.Lost, p, "%v", err)
 	}
@@ -107,7 +109,8 @@ func (t *translation) isNeeded(p *primitive) bool {
 // writeComponents gives the first unit of a primitive more time at its level if an operation needs that. It lets the other entries
 // start without an independent clone.
 func (t *translation) writeComponents(p *primitive, times operations, units ...string) {
-	limit, policy := max(times.start, times.stop), ""
+	limit := max(times.start, times.stop)
+	policy := ""
 	switch {
 	case p.role != roleAll || t.isNeeded(p):
 	case len(p.needs) == 0 && p.kind == kindService:
@@ -160,7 +163,8 @@ func (t *translation) writeResource(p *primitive, times operations) {
 
 // split takes all pairs, and separates the secret ones.
 func (t *translation) split(p *primitive, pairs settings) (public, secret map[string]string) {
-	public, secret = map[string]string{}, map[string]string{}
+	public = map[string]string{}
+	secret = map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(pairs)) {
 		switch pair, value := pairs[name], pairs.take(name); {
 		case value == "lrm://":
@@ -258,7 +262,8 @@ func (t *translation) writeAddress(p *primitive) {
 
 // avoidsAsSource reports whether the agent keeps its IPv6 address from being the source, by a lifetime or by an address label.
 func (t *translation) avoidsAsSource(p *primitive) bool {
-	lifetime, label := p.parameters.take("preferred_lft"), p.parameters.take("lvs_ipv6_addrlabel")
+	lifetime := p.parameters.take("preferred_lft")
+	label := p.parameters.take("lvs_ipv6_addrlabel")
 	switch {
 	case p.name == "IPv6addr":
 		return false
@@ -292,7 +297,8 @@ func (t *translation) findNetwork(address netip.Addr, device string) (name strin
 	for _, one := range t.Base.Interfaces {
 		for _, own := range one.Addresses {
 			if own.Contains(address) && own.Addr() != address && own.Bits() > network.Bits() && cmp.Or(device, one.Name) == one.Name {
-				name, network = one.Name, own
+				name = one.Name
+				network = own
 			}
 		}
 	}
@@ -337,9 +343,11 @@ func (t *translation) writeChecks(p *primitive, times operations) {
 		return
 	}
 	p.parameters.take("name")
-	key, targets := "ping", strings.Fields(p.parameters.take("host_list"))
+	key := "ping"
+	targets := strings.Fields(p.parameters.take("host_list"))
 	if p.name == "ethmonitor" {
-		key, targets = "link", strings.Fields(p.parameters.take("interface"))
+		key = "link"
+		targets = strings.Fields(p.parameters.take("interface"))
 	}
 	const maxTargets = 64
 	if len(targets) == 0 || len(targets) > maxTargets {

@@ -22,12 +22,14 @@ func (t *translation) readOperations(p *primitive) operations {
 		for _, a := range op.attributes {
 			if !isAmong(a.name, "id name description") {
 				pair := &element{name: "nvpair", line: op.line, attributes: []attribute{{name: "name", value: a.name}, {name: "value", value: a.value}}}
-				pairs[a.name], op.children = pair, append(op.children, pair)
+				pairs[a.name] = pair
+				op.children = append(op.children, pair)
 				op.get(a.name)
 			}
 		}
 		name := op.get("name")
-		timeout, interval := t.time(op, cmp.Or(pairs.take("timeout"), t.defaultTimeout)), t.time(op, pairs.take("interval"))
+		timeout := t.time(op, cmp.Or(pairs.take("timeout"), t.defaultTimeout))
+		interval := t.time(op, pairs.take("interval"))
 		switch {
 		case isFalse(pairs.take("enabled")):
 			t.settlef(importer.Differs, op, "this %.40s of %.80s is disabled, but cssc always starts, monitors and stops", name, p.id)
@@ -45,7 +47,8 @@ func (t *translation) readOperations(p *primitive) operations {
 			case "stop":
 				times.stop = timeout
 			default:
-				times.monitor, times.interval = timeout, interval
+				times.monitor = timeout
+				times.interval = interval
 				parameters := t.settings(op, "instance_attributes")
 				times.depth = score(parameters.take("OCF_CHECK_LEVEL"))
 				t.explain(parameters, explainOperation)

@@ -69,7 +69,8 @@ func (t *translation) assignRoles() {
 			t.notef(importer.Differs, group[0].element, "%.80s runs on the vice, with all that is colocated; while the network is cut, two "+
 				"nodes may be vice for a moment", group[0].id)
 		case len(master) == 0:
-			master, masterNodes = group, nodes
+			master = group
+			masterNodes = nodes
 		default:
 			t.notef(importer.Lost, group[0].element, "%.80s and %.80s can run on different nodes, but cssc moves them together; if they "+
 				"must fail over separately, give each a cssc cluster on machines of its own", master[0].id, group[0].id)
@@ -79,7 +80,8 @@ func (t *translation) assignRoles() {
 		}
 	}
 	for _, p := range vice {
-		if p.role = roleVice; p.mayShareDisk() {
+		p.role = roleVice
+		if p.mayShareDisk() {
 			t.omitf(importer.Lost, p, "only the master may use a shared disk; give it a cssc cluster of its own")
 		}
 	}
@@ -95,7 +97,8 @@ func (t *translation) confineClones() {
 		hasChanged = false
 		for _, p := range t.running(roleAll) {
 			if i := slices.IndexFunc(p.hosts, isSingle); i >= 0 {
-				p.role, hasChanged = roleMaster, true
+				p.role = roleMaster
+				hasChanged = true
 				p.join(p.hosts[i])
 			}
 		}
@@ -208,7 +211,9 @@ func (t *translation) startOrder() []*primitive {
 				p.level = max(p.level, first.level+1)
 			}
 		}
-		isPlaced[p], order, pending = true, append(order, p), slices.Delete(pending, i, i+1)
+		order = append(order, p)
+		isPlaced[p] = true
+		pending = slices.Delete(pending, i, i+1)
 	}
 	useDefaultLevels(order)
 

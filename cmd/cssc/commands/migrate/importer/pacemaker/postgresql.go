@@ -59,7 +59,8 @@ func readDatabase(p *primitive) database {
 	}
 	options := cmp.Or(get("start_opt"), get("start_opts"))
 	for _, match := range startOptionPattern.FindAllStringSubmatch(options, -1) {
-		d.configFile, d.port = cmp.Or(match[1], d.configFile), cmp.Or(match[2], d.port)
+		d.configFile = cmp.Or(match[1], d.configFile)
+		d.port = cmp.Or(match[2], d.port)
 	}
 	d.otherOptions = strings.TrimSpace(startOptionPattern.ReplaceAllString(options, ""))
 

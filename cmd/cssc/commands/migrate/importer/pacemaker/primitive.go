@@ -139,13 +139,15 @@ func (t *translation) readMembers(parent *element, from inherited) []*primitive 
 			t.primitives = append(t.primitives, members...)
 			t.omitf(importer.Lost, members[0], "cssc has no bundles; run the container by a systemd unit, and add that as a [[service]]")
 		default:
-			own.clone, own.isPromotable = e, e.name == "master"
+			own.clone = e
+			own.isPromotable = e.name == "master"
 			members = t.readMembers(e, t.readMeta(e, own))
 		}
 		if parent.name == "resources" {
 			t.topLevel = append(t.topLevel, e.get("id"))
 		}
-		t.byID[e.get("id")], all = members, append(all, members...)
+		t.byID[e.get("id")] = members
+		all = append(all, members...)
 	}
 
 	return all
@@ -155,7 +157,8 @@ func (t *translation) readMembers(parent *element, from inherited) []*primitive 
 func (t *translation) chain(group *element, members []*primitive) {
 	for i := 1; i < len(members); i++ {
 		members[i].join(members[i-1])
-		members[i].after, members[i].needs = append(members[i].after, members[i-1]), append(members[i].needs, members[i-1])
+		members[i].after = append(members[i].after, members[i-1])
+		members[i].needs = append(members[i].needs, members[i-1])
 	}
 	t.notef(importer.Same, group, "the members of the group %.80s have one role, and start in their order", group.get("id"))
 }
@@ -214,7 +217,8 @@ func explainMeta(name, value string) (importer.Kind, string) {
 
 func (t *translation) readPrimitive(e *element, from inherited) *primitive {
 	p := &primitive{element: e, id: e.get("id"), class: e.get("class"), name: e.get("type"), role: roleMaster, scores: map[string]int{}}
-	p.inherited, p.parameters = t.readMeta(e, from), t.settings(e, "instance_attributes")
+	p.inherited = t.readMeta(e, from)
+	p.parameters = t.settings(e, "instance_attributes")
 	p.agent = strings.Replace(p.class+":"+e.get("provider")+":"+p.name, "::", ":", 1)
 	switch {
 	case p.class == "stonith":
@@ -313,7 +317,8 @@ func (p *primitive) mayShareDisk() bool {
 	if p.kind != kindResource || p.name != "Filesystem" {
 		return p.kind == kindResource && isAmong(p.name, "LVM LVM-activate Raid1 mdraid ZFS")
 	}
-	device, options := p.parameters.peek("device"), strings.Split(p.parameters.peek("options"), ",")
+	device := p.parameters.peek("device")
+	options := strings.Split(p.parameters.peek("options"), ",")
 
 	return !slices.Contains(options, "bind") && !slices.Contains(options, "rbind") && !strings.HasPrefix(device, "//") &&
 		!isAmong(p.parameters.peek("fstype"), "nfs nfs4 cifs smbfs ceph glusterfs tmpfs")

@@ -91,7 +91,8 @@ func Translate(file string, input io.Reader, options Options) (importer.Result, 
 	if err != nil {
 		return importer.Result{}, err
 	}
-	result.Findings, result.Secrets = final.Findings, final.Secrets
+	result.Findings = final.Findings
+	result.Secrets = final.Secrets
 
 	return result, nil
 }
@@ -101,7 +102,8 @@ func (t *translation) run(input io.Reader) (importer.Result, error) {
 	if err != nil {
 		return importer.Result{}, err
 	}
-	t.builder, t.byID = importer.NewBuilder(t.Base), map[string][]*primitive{}
+	t.builder = importer.NewBuilder(t.Base)
+	t.byID = map[string][]*primitive{}
 	cib := root
 	if root.name == "cib" {
 		sections := root.each("configuration")

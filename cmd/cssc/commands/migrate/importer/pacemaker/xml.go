@@ -149,7 +149,8 @@ func (p *parser) readElement(parent *element, tag xml.StartElement, line, depth 
 
 func (p *parser) adopt(parent, e *element, depth int) error {
 	const maxAttributes = 64
-	switch p.elements++; {
+	p.elements++
+	switch {
 	case p.elements > maxElements:
 		return p.place(e.line).Errorf("the configuration has more than %d elements", maxElements)
 	case depth > maxDepth:

@@ -5,7 +5,7 @@ import "slices"
 const (
 	featuresDir = "../../agent/internal/features/"
 	agreedDir   = "../../internal/decide/agreed/"
-	levelsDir   = "../../levels/machine/"
+	levelsDir   = "../../levels/"
 )
 
 // agentBugs returns the mistakes of one line by which -agent measures the random histories. Each breaks a promise of the manual. They
@@ -38,8 +38,8 @@ func fencingBugs() []mutant {
 func pauseBugs() []mutant {
 	return []mutant{
 		{
-			"pause-ignored-by-the-recovery", levelsDir + "recovery.go",
-			"unless(m.state.IsPaused, rulePause)", "unless(m.state.IsPaused && !BUG, rulePause)",
+			"pause-ignored-by-the-recovery", levelsDir + "recovery/rule_plan.go",
+			"unless(n.isPaused, rulePause)", "unless(n.isPaused && !BUG, rulePause)",
 			"a service fails in a pause: it is restarted while the operator works on it",
 		},
 		{
@@ -88,12 +88,12 @@ func otherBugs() []mutant {
 			"the master drops a lagging standby from the set, acknowledges writes and dies: that standby is elected without them",
 		},
 		{
-			"locks-forgotten-at-boot", levelsDir + "machine.go", " options.Qualified,", " options.Qualified || BUG,",
+			"locks-forgotten-at-boot", levelsDir + "machine/machine.go", " options.Qualified,", " options.Qualified || BUG,",
 			"a locked node reboots: it is unlocked, and takes a role in the middle of its maintenance",
 		},
 		{
-			"recovery-interruption-never-ends", levelsDir + "recovery_interruption.go",
-			"interruption.IsActive = ev.Active", "interruption.IsActive = ev.Active || BUG",
+			"recovery-interruption-never-ends", levelsDir + "recovery/unit_interruption.go",
+			"s.interruption.isActive = isActive", "s.interruption.isActive = isActive || BUG",
 			"a service breaks on the master at any time after cssc service restart: the role never moves to a healthy node",
 		},
 	}

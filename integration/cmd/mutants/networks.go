@@ -61,7 +61,7 @@ func silences() []mutant {
 
 	return []mutant{
 		{
-			"network-is-never-silent", paths, "way.isSilent, way.arrivals = true, 0", "way.arrivals = 0",
+			"network-is-never-silent", paths, "way.isSilent = true\n", "",
 			"the spare network has been dead for months",
 		},
 		{"network-stays-silent", paths, "way.isSilent = false", "_ = way", "a repaired network is still reported"},

@@ -55,8 +55,8 @@ func pauses() []mutant {
 func pauseEnds() []mutant {
 	return []mutant{
 		{
-			"pause-ends-with-a-release", "vote_voter.go", "m.abandonedBy, m.abandonedTerm = message.From, message.Term\n",
-			"m.abandonedBy, m.abandonedTerm = message.From, message.Term\nm.endPause(\"\")\n",
+			"pause-ends-with-a-release", "vote_voter.go", "m.abandonedTerm = message.Term\n",
+			"m.abandonedTerm = message.Term\nm.endPause(\"\")\n",
 			"the vice takes over from a master that reboots",
 		},
 		{

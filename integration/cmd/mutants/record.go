@@ -18,7 +18,7 @@ func records() []mutant {
 			"a voter votes for a candidate with a replaced record, which too few votes then elect",
 		},
 		{
-			"record-not-saved", file, "m.state.Term, m.state.Vote = message.Record.Term, master\n\t}\n\tm.dirty = true\n", "m.state.Term, m.state.Vote = message.Record.Term, master\n\t}\n",
+			"record-not-saved", file, "m.state.Vote = master\n\t}\n\tm.dirty = true\n", "m.state.Vote = master\n\t}\n",
 			"a promise refers to a record that is not on disk",
 		},
 		{
@@ -38,7 +38,7 @@ func records() []mutant {
 			"an isolated node with two votes of three is elected",
 		},
 		{
-			"record-of-old-term", "master.go", "m.state.Record.Term, m.state.Record.Version = term, 1\n", "",
+			"record-of-old-term", "master.go", "m.state.Record.Term = term\n\t\tm.state.Record.Version = 1\n", "",
 			"two successive masters each change one record, and the results share no voter",
 		},
 		{
@@ -126,7 +126,7 @@ func foundings() []mutant {
 			"a late report lets a node with a new disk found a second cluster",
 		},
 		{
-			"old-reports-used", file, "p.reportedAt, p.askedAt = 0, 0\n", "p.askedAt = 0\n",
+			"old-reports-used", file, "p.reportedAt = 0\n", "",
 			"a node that forgets its cluster founds the next one by old reports",
 		},
 		{

@@ -34,7 +34,7 @@ func saves() []mutant {
 		},
 		{
 			"save-promise-reports-memory", "machine.go",
-			"m.saved.Record.RecordNumber, m.saved.Value.Stamp", "m.state.Record.RecordNumber, m.state.Value.Stamp",
+			"m.saved.Record.RecordNumber\n\t\tmessage.Stamp = m.saved.Value.Stamp", "m.state.Record.RecordNumber\n\t\tmessage.Stamp = m.state.Value.Stamp",
 			"the master counts a record and a value that a voter has not saved",
 		},
 		{

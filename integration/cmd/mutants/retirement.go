@@ -117,7 +117,7 @@ func resignations() []mutant {
 			"a late resignation retires a node that has been elected since",
 		},
 		{
-			"resign-outlasts-a-mastership", "master_release.go", "m.released, m.askedAfter = m.lease.Term, m.round", "m.released = m.lease.Term",
+			"resign-outlasts-a-mastership", "master_release.go", "m.released = m.lease.Term\n\tm.askedAfter = m.round", "m.released = m.lease.Term",
 			"a late resignation retires a node that has got the right since",
 		},
 		{

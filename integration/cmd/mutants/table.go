@@ -54,7 +54,7 @@ func votes() []mutant {
 
 	return []mutant{
 		{
-			"vote-not-recorded", file, "m.state.Term, m.state.Vote = message.Term, message.sender()\n", "_ = message.Term\n",
+			"vote-not-recorded", file, "m.state.Term = message.Term\n\t\tm.state.Vote = message.sender()\n", "_ = message.Term\n",
 			"a voter votes twice in a term",
 		},
 		{
@@ -123,7 +123,7 @@ func promises() []mutant {
 			"a voter follows the master of an ended term",
 		},
 		{
-			"promise-not-saved", file, "m.state.Promised, m.state.PromisedTerm, m.state.PromiseLength = to, term, length\n\tm.dirty = true", "m.state.Promised, m.state.PromisedTerm, m.state.PromiseLength = to, term, length",
+			"promise-not-saved", file, "m.state.PromiseLength = length\n\tm.dirty = true", "m.state.PromiseLength = length",
 			"a promise is sent before it is on disk",
 		},
 		{
@@ -143,7 +143,7 @@ func promises() []mutant {
 			"a late renewal shortens the promise for a planned restart",
 		},
 		{
-			"long-promise-not-saved", file, "m.state.PromiseLength = to, term, length", "m.state.PromiseLength = to, term, min(length, m.config.promiseLength(m.config.Lease))",
+			"long-promise-not-saved", file, "m.state.PromiseLength = length", "m.state.PromiseLength = min(length, m.config.promiseLength(m.config.Lease))",
 			"a voter that restarts during a planned restart of the master forgets the longer promise",
 		},
 	}
@@ -236,7 +236,7 @@ func leases() []mutant {
 			"an answer to an old renewal counts for the newest one",
 		},
 		{
-			"renewed-below-quorum", file, "if sum += v.votes; m.isQuorum(sum) {", "if sum += v.votes; m.isQuorum(sum + 1) {",
+			"renewed-below-quorum", file, "v.votes\n\t\tif m.isQuorum(sum) {", "v.votes\n\t\tif m.isQuorum(sum + 1) {",
 			"a lease is renewed with one answer less than a quorum",
 		},
 		{
@@ -256,7 +256,7 @@ func leases() []mutant {
 			"nothing is demoted or killed before the end of the lease",
 		},
 		{
-			"continues-after-kill", file, "m.killIssued, m.demoteStarted = true, true", "m.killIssued = true",
+			"continues-after-kill", file, "m.killIssued = true\n\t\tm.demoteStarted = true", "m.killIssued = true",
 			"a ceasing master continues after its members were killed, and kills nothing in time when it ceases again",
 		},
 		{
@@ -386,7 +386,7 @@ func candidates() []mutant {
 			"a locked node is a candidate, and terms rise",
 		},
 		{
-			"campaign-not-saved", file, "b.term, m.me()\n\tm.dirty = true\n", "b.term, m.me()\n\tdefer func() { m.dirty = false }()\n",
+			"campaign-not-saved", file, "m.state.Vote = m.me()\n\tm.dirty = true\n", "m.state.Vote = m.me()\n\tdefer func() { m.dirty = false }()\n",
 			"a candidate requests votes before its term is on disk",
 		},
 		{

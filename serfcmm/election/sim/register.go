@@ -143,7 +143,8 @@ func (w *simulation) checkCommitted(n *node, value election.Value) {
 	if !write.isCommitted {
 		w.noteCommitted(i, value.Term)
 	}
-	for *newest = i; i >= 0; i = w.truth.writes[i].base {
+	*newest = i
+	for ; i >= 0; i = w.truth.writes[i].base {
 		w.truth.writes[i].isCommitted = true
 	}
 }

@@ -5,7 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // machineWithCallbacks returns a machine with n callbacks of 20 clients at one level.
@@ -112,4 +115,86 @@ func BenchmarkEmptyLevels(b *testing.B) {
 	for b.Loop() {
 		New(Options{Config: config, Qualified: true}).Step(1, RoleChanged{Role: levels.RoleMaster, Term: 1, Master: "n1"})
 	}
+}
+
+// failingMaster is a master beside a locked standby, on which all services but one fail again and again.
+type failingMaster struct {
+	*Machine
+
+	now    levels.Instant
+	failed []levels.Member
+}
+
+func newFailingMaster(services int) *failingMaster {
+	config := DefaultConfig("n1")
+	config.Recovery.Sequences = []levels.Sequence{levels.Init, levels.Promote}
+	f := &failingMaster{Machine: New(Options{Config: config, Qualified: true})}
+	target := levels.RoleTarget(levels.RoleMaster, 1)
+	members := map[levels.Target][]string{target: {"sound.service"}, levels.RoleTarget(levels.RoleMaster, 2): {names.AddressPrefix + "a.service"}}
+	var checks []levels.CheckView
+	for i := range services {
+		unit := fmt.Sprintf("part@%d.service", i)
+		members[target] = append(members[target], unit)
+		checks = append(checks, levels.CheckView{Name: "port:" + unit, Kind: "tcp", Unit: unit, State: levels.CheckFailing})
+		f.failed = append(f.failed, levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: "exit status 1"})
+	}
+	f.step(MembersObserved{Members: members})
+	f.step(PeersObserved{Peers: []recovery.Peer{{Node: "n2"}}})
+	for actions := f.step(RoleChanged{Role: levels.RoleMaster, Term: 1, Master: "n1"}); len(actions) > 0; actions = actions[1:] {
+		if start, isStart := actions[0].(StartUnits); isStart {
+			started := lists.Map(members[start.Target], func(unit string) levels.Member { return levels.Member{Unit: unit, Outcome: levels.OutcomeDone} })
+			actions = append(actions, f.step(TaskFinished{Task: start.Task, Members: started})...)
+		}
+	}
+	f.fail()
+	f.step(ChecksObserved{Checks: checks})
+
+	return f
+}
+
+// step also reads all that a status needs.
+func (f *failingMaster) step(ev Event) []Action {
+	actions := f.Step(f.now, ev).Actions
+	f.View()
+	f.Services()
+	f.Decisions()
+	f.RecoveryPlan()
+
+	return actions
+}
+
+// fail observes the failures when their restarts are due, lets those fail, and returns their number.
+func (f *failingMaster) fail() (restarts int) {
+	f.now = f.now.Add(10 * time.Second)
+	for _, action := range f.step(MembersEnded{Members: f.failed}) {
+		if start, isStart := action.(StartUnits); isStart {
+			restarts += len(start.Units)
+			f.step(TaskFinished{Task: start.Task, Members: f.failed})
+		}
+	}
+
+	return restarts
+}
+
+// BenchmarkFailedServices measures one step and its status with 250 failed services, beside one with 10. The loop that takes the step
+// also renews the lease.
+func BenchmarkFailedServices(b *testing.B) {
+	const few, many = 10, 250
+	masters := map[int]*failingMaster{few: newFailingMaster(few), many: newFailingMaster(many)}
+	spent := map[int]time.Duration{}
+	for b.Loop() {
+		for services, master := range masters {
+			begin := time.Now()         //nolint:forbidigo // a measurement
+			for range many / services { // both get a like share of the garbage collector
+				if got := master.fail(); got != services {
+					b.Fatalf("%d of %d services were restarted:\n%s", got, services, master.Describe())
+				}
+			}
+			spent[services] += time.Since(begin) //nolint:forbidigo // a measurement
+		}
+	}
+	perStep := func(services int) float64 { return spent[services].Seconds() * 1e6 / float64(2*b.N*(many/services)) }
+	b.ReportMetric(perStep(few), "µs/step-of-10")
+	b.ReportMetric(perStep(many), "µs/step-of-250")
+	b.ReportMetric(perStep(many)/perStep(few), "ratio")
 }

@@ -29,7 +29,7 @@ type webCluster struct {
 }
 
 // newWebCluster boots a cluster whose service belongs to the target. Its stop command hangs with the service.
-func newWebCluster(t *testing.T, target, mastership string) *webCluster {
+func newWebCluster(t *testing.T, target, mastership string, prepare ...func(*lab.Node)) *webCluster {
 	t.Helper()
 	more := "[[address]]\nip = \"" + harness.SharedAddress + "/24\"\n[[check]]\nname = \"web\"\nunit = \"" + webUnit + "\"\n" +
 		"http = \"http://127.0.0.1:8080/\"\ninterval = \"500ms\"\ntimeout = \"1s\"\n"
@@ -43,6 +43,9 @@ func newWebCluster(t *testing.T, target, mastership string) *webCluster {
 		n.InstallUnit(webUnit, "[Service]\nType=notify\nExecStart=/usr/bin/probe web :8080 /run/none\n"+
 			"ExecStop=/bin/sh -c 'while grep -qs stopped /proc/$MAINPID/status; do sleep 1; done'\n[Install]\nWantedBy="+target+"\n")
 		n.InstallUnit("mail.service", "[Service]\nType=oneshot\nExecStart=/usr/bin/test ! -e "+mailFailure+"\n[Install]\nWantedBy=cssc-master.target\n")
+		for _, step := range prepare {
+			step(node)
+		}
 	}
 	c.Boot(t)
 	w.awaitServed(w.n1)

@@ -21,8 +21,12 @@ const features = "agent/internal/features/"
 // families is the folder of the families of cssc's commands, which know only what lies below them.
 const families = "cmd/cssc/commands/"
 
-// machine is the package of the state machine of a node, with its events, actions and configuration.
-const machine = "levels/machine"
+// The parts of the core. The events, actions and configuration of the machine name some types of the recovery.
+const (
+	machine  = "levels/machine"
+	recovery = "levels/recovery"
+	layout   = "levels/internal/layout"
+)
 
 // everywhere returns the small packages that any package may import.
 func everywhere() []string {
@@ -83,7 +87,7 @@ func wings() map[string]rule {
 	return map[string]rule{
 		"base":    {imports: []string{"toml", "x/text", "x/term"}},
 		"wire":    {imports: []string{base, "levels", "agent/config", "agent/store", "serfcmm/keyring"}},
-		"decide":  {std: pure, imports: []string{"levels", machine, "serfcmm/election", "internal/wire/addressunit", "internal/wire/checkwire", "internal/wire/serviceunit"}},
+		"decide":  {std: pure, imports: []string{"levels", machine, recovery, "serfcmm/election", "internal/wire/addressunit", "internal/wire/checkwire", "internal/wire/serviceunit"}},
 		"explain": {std: pure, imports: []string{"levels", machine, "internal/decide/...", "internal/wire/serviceunit"}},
 		"linux": {imports: []string{
 			base, wire, "levels", "units", "agent/config", "agent/resource", "internal/upgrade", "godbus", "github.com/mdlayher/ndp", "golang.org/x/net/ipv6", "x/sys",
@@ -104,7 +108,7 @@ func rules() map[string]rule {
 	pure := pureLibrary()
 	ofCommands := []string{"levels", "dbusapi", "cmd/cssc/cli", "internal/explain/diagnose", "cobra"}
 	ofAgent := []string{
-		"levels", machine, "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
+		"levels", machine, recovery, "levels/clusterops", "serfcmm/election", "agent/clusterview", "agent/config", "agent/lease", "agent/store", "agent/internal/...",
 		"internal/decide/...", "internal/explain/...", "internal/wire/...", "internal/port", "internal/witness",
 		"internal/base/atomicfile", "internal/linux/fence", "internal/linux/needs", "internal/linux/watchdog",
 		"internal/upgrade", "internal/upgrade/outdated", "x/sys",
@@ -112,7 +116,9 @@ func rules() map[string]rule {
 
 	return map[string]rule{
 		"levels":  {std: pure, imports: []string{"internal/decide/clientnet"}},
-		machine:   {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"levels", "internal/decide/clientnet"}},
+		machine:   {std: pure, imports: []string{"levels", recovery, layout}},
+		recovery:  {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"levels", layout, "internal/decide/clientnet"}},
+		layout:    {std: pure, imports: []string{"levels"}},
 		"units":   {imports: []string{"levels", machine, "internal/explain/alert", "internal/wire/addressunit", "internal/base/atomicfile", "internal/linux/busconn", "internal/decide/migration", "internal/decide/listening", "internal/linux/packagelock", "internal/linux/process", "internal/linux/sockets", "internal/wire/serviceunit", "godbus", "go-systemd", "x/sys"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "internal/linux/ifaddr", "serf", "memberlist", "x/sys"}},
 		"dbusapi": {imports: []string{"levels", machine, "contrib/dist/dbus-1/interfaces", "internal/linux/busconn", "godbus"}},
@@ -134,7 +140,7 @@ func rules() map[string]rule {
 		"levels/clusterops": {std: pure, imports: []string{"levels", machine, "internal/decide/takeover"}},
 		"levels/timeline":   {std: slices.Concat(pure, []string{"html"}), imports: []string{"levels"}},
 
-		"agent/config":     {imports: []string{"levels", machine, "internal/explain/alert", "serfcmm/election", "internal/wire/addressunit", "internal/linux/ifaddr", "internal/linux/routing", "internal/wire/serviceunit", "internal/upgrade", "internal/base/tomltext", "toml"}},
+		"agent/config":     {imports: []string{"levels", machine, recovery, "internal/explain/alert", "serfcmm/election", "internal/wire/addressunit", "internal/linux/ifaddr", "internal/linux/routing", "internal/wire/serviceunit", "internal/upgrade", "internal/base/tomltext", "toml"}},
 		"internal/upgrade": {std: slices.Concat(pure, []string{"encoding/json"}), imports: []string{"serfcmm/election"}},
 		"agent/lease":      {imports: []string{"x/sys"}},
 

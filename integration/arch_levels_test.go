@@ -4,16 +4,17 @@ import (
 	"go/ast"
 	"go/types"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// TestFilesOfTheMachinesNameTheirPart keeps the two large folders as their doc.go describes them.
+// TestFilesOfTheMachinesNameTheirPart keeps the large folders as their doc.go describes them.
 func TestFilesOfTheMachinesNameTheirPart(t *testing.T) {
 	t.Parallel()
 	for _, s := range sources(t) {
 		part, _, _ := strings.Cut(strings.TrimSuffix(s.name, ".go"), "_")
-		isOfMachine := (s.folder == "levels/machine" || s.folder == "serfcmm/election") && !s.isTest() && part != "doc"
+		isOfMachine := (s.folder == machine || s.folder == recovery || s.folder == "serfcmm/election") && !s.isTest() && part != "doc"
 		if isOfMachine && !strings.Contains(read(t, s.folder+"/doc.go"), "\n//\t"+part+"  ") {
 			t.Errorf("%v begins with none of the parts in doc.go", s)
 		}
@@ -40,5 +41,20 @@ func TestSequencesAskTheRecoveryInOnePlace(t *testing.T) {
 
 			return ofSequences.MatchString(s.String()) && !s.isTest()
 		})
+	}
+}
+
+// TestCallbacksSeeNeitherTheMachineNorARun keeps their state out of the reach of all other code, and the other way round.
+func TestCallbacksSeeNeitherTheMachineNorARun(t *testing.T) {
+	t.Parallel()
+	for _, s := range sources(t) {
+		if s.folder != machine || !strings.HasPrefix(s.name, "callback") || s.isTest() {
+			continue
+		}
+		for node := range ast.Preorder(s.file) {
+			if name, ok := node.(*ast.Ident); ok && slices.Contains([]string{"Machine", "Snapshot", "RunState"}, name.Name) {
+				t.Errorf("%s names %s; add a fact to tracker instead", s.line(node), name.Name)
+			}
+		}
 	}
 }

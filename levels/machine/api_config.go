@@ -80,11 +80,13 @@ const defaultTimeout = 90 * time.Second
 // DefaultConfig returns the configuration of a single node without configuration files.
 func DefaultConfig(node levels.NodeID) Config {
 	config := Config{
-		Node:                      node,
-		Cluster:                   "local",
-		Eligible:                  true,
-		Components:                map[string]ComponentConfig{},
-		OnMemberFailure:           map[levels.Role]recovery.FailureAction{levels.RoleMaster: recovery.FailureSwitchover, levels.RoleVice: recovery.FailureRestart},
+		Node:       node,
+		Cluster:    "local",
+		Eligible:   true,
+		Components: map[string]ComponentConfig{},
+		OnMemberFailure: map[levels.Role]recovery.FailureAction{
+			levels.RoleMaster: recovery.FailureSwitchover, levels.RoleVice: recovery.FailureRestart,
+		},
 		Recovery:                  RecoveryConfig{MoveLimit: 3, MoveWindow: 10 * time.Minute},
 		RegistrationTimeout:       90 * time.Second,
 		MaxRegistrations:          4096,

@@ -57,7 +57,8 @@ type registrationKey struct {
 func newCallbacks(registered registry, state callbackState) *callbacks {
 	s := &callbacks{
 		registry: registered, callbackState: state,
-		byKey: map[registrationKey]levels.RegistrationID{}, byPosition: map[levels.Position][]levels.RegistrationID{}, perClient: map[levels.ClientID]int{},
+		byKey: map[registrationKey]levels.RegistrationID{}, byPosition: map[levels.Position][]levels.RegistrationID{},
+		perClient: map[levels.ClientID]int{},
 	}
 	for _, registration := range s.Registrations {
 		s.indexRegistration(registration)
@@ -103,7 +104,9 @@ func (p runPoint) startsServices() bool {
 
 // hasStopped reports whether the run has stopped this member before the others of its target.
 func (p runPoint) hasStopped(target levels.Target, unit string) bool {
-	return slices.ContainsFunc(p.lateStops, func(stop plannedStop) bool { return stop.Target == target && stop.Unit == unit && stop.Index < p.index })
+	return slices.ContainsFunc(p.lateStops, func(stop plannedStop) bool {
+		return stop.Target == target && stop.Unit == unit && stop.Index < p.index
+	})
 }
 
 func (t *tracker) emit(action Action) { *t.actions = append(*t.actions, action) }
@@ -170,7 +173,9 @@ func (t *tracker) isOfMember(r *levels.Registration) bool {
 
 // activeTarget returns the lowest target for which the unit runs now.
 func (t *tracker) activeTarget(unit string) (levels.Target, bool) {
-	return lists.Find(t.targets.LastingOf(unit), func(target levels.Target) bool { return t.targets.Active[target] && !t.run.hasStopped(target, unit) })
+	return lists.Find(t.targets.LastingOf(unit), func(target levels.Target) bool {
+		return t.targets.Active[target] && !t.run.hasStopped(target, unit)
+	})
 }
 
 // isSwitchedOff reports whether a service of the cluster is not meant to run in the present state of the node.
@@ -217,6 +222,9 @@ func (s *callbacks) forgetCallback(key registrationKey) {
 
 // uselessUnits returns the units of which a component is unhealthy, or has failed to catch up.
 func (s *callbacks) uselessUnits() map[string]bool {
+	if len(s.Unwell)+len(s.CatchUps) == 0 {
+		return nil
+	}
 	units := map[string]bool{}
 	for _, unwell := range s.Unwell {
 		units[unwell.Registration.Unit] = true

@@ -81,7 +81,7 @@ func (t *tracker) returnDeadline() levels.Instant {
 	return t.now.Add(max(t.config.RegistrationTimeout, recovery.BlockedDelay))
 }
 
-// noteReturn ends the absence of a callback. Nothing says which registration is a program's last, so its others get recovery.BlockedDelay. But a
+// noteReturn ends the absence of a callback. Nothing says which registration is a program's last, so its others get a short wait. But a
 // new process with a new level is another version, for whose old levels of that sequence nothing needs to wait.
 func (t *tracker) noteReturn(r *levels.Registration) {
 	isNewLevel := t.absent(keyOf(r)) == nil
@@ -149,7 +149,8 @@ func (t *tracker) observeUnits(ev ClientUnitsObserved, ended map[string]clientEn
 	t.obeyUnwatchedStops(ev, ended)
 	t.noteRestarting(func(unit string) bool { return slices.Contains(ev.Units, unit) }, ev.Ended)
 	t.Stopped = slices.DeleteFunc(t.Stopped, func(unit string) bool {
-		return slices.Contains(ev.Units, unit) && ended[unit].Outcome == levels.OutcomeWaiting && !ended[unit].IsStopping // it runs or starts again
+		// it runs or starts again
+		return slices.Contains(ev.Units, unit) && ended[unit].Outcome == levels.OutcomeWaiting && !ended[unit].IsStopping
 	})
 	for i := len(t.Absent) - 1; i >= 0; i-- {
 		a := &t.Absent[i]

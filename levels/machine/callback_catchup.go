@@ -50,7 +50,9 @@ func (t *tracker) hasPassed(r *levels.Registration, hasSucceeded bool) bool {
 	case run.Sequence == sequence:
 		return r.Position.Level.Rank() < run.Level.Rank() || r.Position == run.Position && hasSucceeded
 	default:
-		return t.isReady && (sequence == levels.Init || sequence == levels.Promote && role.Leads() || sequence == levels.Disqualify && role == levels.RoleOffline)
+		leadsToRole := sequence == levels.Promote && role.Leads() || sequence == levels.Disqualify && role == levels.RoleOffline
+
+		return t.isReady && (sequence == levels.Init || leadsToRole)
 	}
 }
 
@@ -212,7 +214,6 @@ func (s *callbacks) isCatchUp(r *levels.Registration) bool {
 
 // mustCatchUp reports whether the call of the running level must wait for lower ones of the same program.
 func (t *tracker) mustCatchUp(r *levels.Registration) bool {
-
 	return t.run.startsServices() &&
 		(t.Registering[r.Client] != 0 || slices.ContainsFunc(t.CatchUps, func(c catchUp) bool { return c.Client == r.Client }))
 }

@@ -54,7 +54,8 @@ func (t *tracker) validateRegistration(registration levels.Registration) error {
 		return fmt.Errorf("%w: unknown policy %d", levels.ErrInvalid, registration.OnFailure)
 	case (position.Sequence == levels.MasterChange || position.Sequence == levels.NodeChange) && position.Level != 0:
 		return fmt.Errorf("%w: %v has no levels; use 0", levels.ErrInvalid, position.Sequence)
-	case position.Sequence.IsNotification() && registration.OnFailure != levels.PolicyInherit && registration.OnFailure != levels.PolicyContinue:
+	case position.Sequence.IsNotification() && registration.OnFailure != levels.PolicyInherit &&
+		registration.OnFailure != levels.PolicyContinue:
 		return fmt.Errorf("%w: a failure at %v does not stop a run, so its policy cannot be %v",
 			levels.ErrInvalid, position.Sequence, registration.OnFailure)
 	case position.Sequence == levels.SequenceUnknown || position.Sequence > levels.NodeChange:

@@ -11,17 +11,17 @@
 //   - run_plan.go chooses the next sequence.
 //   - run.go takes it from level to level.
 //   - run_stage.go says which targets belong to a level.
-//   - run_recovery.go lists what a sequence asks the recovery. With it, the sequences can be read without that part.
+//   - machine_facts.go has all that the recovery and the callbacks learn of the machine.
 //
 // The first word of a file's name is its part:
 //
-//	api        the exported types
+//	api        the events, actions and configuration
 //	machine    the state, view, invariants and restart
-//	run        sequences and levels, with their units, time limits and failures
-//	callback   the programs that have registered
+//	run        sequences and levels, with their units, callbacks, time limits and failures
+//	callback   what is known of the programs that have registered; it sees neither the machine nor a run
 //	operation  shutdown, switchover, lock and start
 //	notify     the calls that belong to no run
-//	recovery   what follows a fault; recovery.go has the table, and recovery_decision.go says how a rule gets its name
+//	recovery   performs what package recovery decides; run_recovery.go lists what a sequence asks of it
 //
 // # Model
 //
@@ -53,10 +53,8 @@
 // Calls for [MasterChange], [Reconnect] and [NodeChange] belong to no run, see notify.go. callback.go says what
 // the machine knows of a program beyond its registrations.
 //
-// The machine also performs the recovery. The faults of a node, such as failed units and checks,
-// give it a [Handicap] (recovery_faults.go). A master with a fault hands over to a node with a lower one.
-// Otherwise a node restarts the unit in place, or only reports it (recovery.go). cssc-recovery(7) has
-// these rules.
+// The machine also performs the recovery, which package recovery decides. That package keeps the record
+// of each unit, so a run reports its results there, and asks it which units may start.
 //
 // # Guarantees
 //

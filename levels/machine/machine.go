@@ -67,6 +67,7 @@ type Machine struct {
 	// These fields belong to the step in progress.
 	now    levels.Instant
 	result Result
+	moment moment
 }
 
 // taskUnit identifies a participant by its task and unit.
@@ -262,7 +263,7 @@ func (m *Machine) applyEvent(ev Event) (changed bool, err error) {
 	case SyncRequested:
 		return true, m.sync(ev)
 	default:
-		m.followInterruption()
+		m.followInterruption(m.supervision(), m.work())
 		m.applyObservation(ev)
 
 		return true, nil

@@ -74,7 +74,9 @@ func (m *Machine) startReturning(observed []string, ended map[string]clientEnd) 
 		m.emit(ReportRestart{Unit: unit, Attempt: 1, Reason: "the role of the node needs its callbacks"})
 	}
 	// Units are started for a target. This one stays inactive.
-	programs.Start = &Task{ID: m.nextTask(), Target: levels.SequenceTarget(levels.Position{Sequence: levels.Shut, Level: levels.Last}), Units: units, Since: m.now}
+	programs.Start = &Task{
+		ID: m.nextTask(), Target: levels.SequenceTarget(levels.Position{Sequence: levels.Shut, Level: levels.Last}), Units: units, Since: m.now,
+	}
 	spared := m.units.SparedInRestart()
 	spared = slices.DeleteFunc(spared, func(unit string) bool { return slices.Contains(units, unit) })
 	m.emit(StartUnits{Task: programs.Start.ID, Target: programs.Start.Target, Units: units, Since: m.now, Spared: spared})
@@ -87,7 +89,9 @@ func (m *Machine) finishReturn(ev TaskFinished) {
 		programs.dropReturning(func(unit string) bool { return unit == member.Unit })
 		target, isWanted := programs.activeTarget(member.Unit)
 		if !member.Outcome.Succeeded() {
-			m.recovery().reportEnded(levels.MemberView{Unit: member.Unit, Target: cmp.Or(target, levels.ReadyTarget()), Reason: member.FailureReason()})
+			m.recovery().reportEnded(levels.MemberView{
+				Unit: member.Unit, Target: cmp.Or(target, levels.ReadyTarget()), Reason: member.FailureReason(),
+			})
 
 			continue
 		}

@@ -11,14 +11,21 @@ import (
 
 // All that package recovery and the callbacks know of the machine is copied in this file.
 
+// moment has the space for those copies. A step needs dozens, and would spend most of its time on allocating them.
+type moment struct {
+	tracker     tracker
+	supervision recovery.Supervision
+}
+
 // tracker returns the callbacks, with the node as it is now. Do not keep the result across a change of the node.
 func (m *Machine) tracker() *tracker {
 	state := &m.state
-
-	return &tracker{
+	m.moment.tracker = tracker{
 		callbacks: m.callbacks, now: m.now, nodeState: state.State, role: state.Role, isReady: state.Ready, hasLostLease: state.ElectionRole.Lost,
 		config: &state.Config, targets: m.targets, retained: state.RetainedUnits, run: state.Run.point(), actions: &m.result.Actions,
 	}
+
+	return &m.moment.tracker
 }
 
 // point returns the zero value for nil.
@@ -38,12 +45,17 @@ func (m *Machine) gatherFacts() *recovery.Facts {
 
 // supervision returns the records of the units, with the node as it is now. Do not keep the result across a change of the node.
 func (m *Machine) supervision() *recovery.Supervision {
-	return &recovery.Supervision{Node: *m.node(), Units: m.units}
+	m.moment.supervision.Units = m.units
+	m.node()
+
+	return &m.moment.supervision
 }
 
+// node returns what the recovery may know of the node now.
 func (m *Machine) node() *recovery.Node {
+	node := &m.moment.supervision.Node
 	state := &m.state
-	node := &recovery.Node{
+	*node = recovery.Node{
 		Settings: state.Config.recoverySettings(state.Role),
 		Now:      m.now, Name: state.Config.Node, State: state.State, Role: state.Role, Term: state.Term, Master: state.Master,
 		IsMasterKnown: state.MasterKnown, IsMaster: m.isMaster(), IsMasterReady: m.masterReady(),
@@ -59,7 +71,10 @@ func (m *Machine) node() *recovery.Node {
 }
 
 func (m *Machine) work() *recovery.Work {
-	work := &recovery.Work{Syncing: m.state.Sync.units(m.targets)}
+	work := &recovery.Work{}
+	if m.state.Sync != nil {
+		work.Syncing = m.state.Sync.units(m.targets)
+	}
 	for _, sync := range m.syncs() {
 		work.HasSync = true
 		work.HasFullSync = work.HasFullSync || !sync.FailedOnly
@@ -80,11 +95,16 @@ func (m *Machine) work() *recovery.Work {
 
 func (m *Machine) situation() *recovery.Situation {
 	run := m.state.Run
+	programs := m.tracker()
 	situation := &recovery.Situation{
-		Work: *m.work(), Components: append(m.tracker().unwellMembers(), m.tracker().unreadyComponents(m.units.HasEnded)...), Useless: m.callbacks.uselessUnits(),
-		HasPrimaries: m.tracker().hasPrimaries(), HasRun: run != nil, IsStartingAsMaster: m.isStartingAsMaster(),
-		IsIdle:      m.isAtRest() && m.state.Release == nil && (m.state.Operation == nil || m.isStalled()),
-		IsPromoting: run.isPromoteToMaster() && run.Phase != levels.PhaseHeld,
+		Work:               *m.work(),
+		Components:         append(programs.unwellMembers(), programs.unreadyComponents(m.units.HasEnded)...),
+		Useless:            programs.uselessUnits(),
+		HasPrimaries:       programs.hasPrimaries(),
+		HasRun:             run != nil,
+		IsIdle:             m.isAtRest() && m.state.Release == nil && (m.state.Operation == nil || m.isStalled()),
+		IsStartingAsMaster: m.isStartingAsMaster(),
+		IsPromoting:        run.isPromoteToMaster() && run.Phase != levels.PhaseHeld,
 	}
 	situation.Held, situation.AwaitsOperator = m.heldFault()
 	if run != nil {
@@ -147,8 +167,9 @@ func (m *Machine) failedStep() *ParticipantState {
 func (m *Machine) isAbsent(name string) bool {
 	required := m.state.Config.Components[name].Required
 	isRegistered := func(at levels.Position) bool { return m.callbacks.byKey[registrationKey{name, at}] != 0 }
+	isOfInit := func(at levels.Position) bool { return at.Sequence == levels.Init }
 
-	return slices.ContainsFunc(required, func(at levels.Position) bool { return at.Sequence == levels.Init }) && !slices.ContainsFunc(required, isRegistered)
+	return slices.ContainsFunc(required, isOfInit) && !slices.ContainsFunc(required, isRegistered)
 }
 
 // neededComponents returns the components without which the node could not become a ready master from where it is.

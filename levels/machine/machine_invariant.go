@@ -128,7 +128,8 @@ func (m *Machine) checkRun(test func(string, bool)) {
 	test("run-state", runAllowed(run.Sequence, m.state.State))
 	test("phase-valid", run.Phase >= levels.PhaseWaiting && run.Phase <= levels.PhaseCancelling)
 	test("waits-order", waitsInOrder(run))
-	test("cancel-outcome", (run.Phase == levels.PhaseCancelling) == (run.CancelOutcome == outcomeCanceled || run.CancelOutcome == outcomeFailed) &&
+	hasCancelOutcome := run.CancelOutcome == outcomeCanceled || run.CancelOutcome == outcomeFailed
+	test("cancel-outcome", (run.Phase == levels.PhaseCancelling) == hasCancelOutcome &&
 		(run.Phase == levels.PhaseCancelling || run.CancelOutcome == ""))
 	ordered := true
 	previous := -1
@@ -174,7 +175,8 @@ func (m *Machine) checkParticipants(test func(string, bool)) {
 	for i := range run.Participants {
 		participant := &run.Participants[i]
 		if participant.Tag != 0 {
-			once = once && participant.Kind == levels.KindCallback && (participant.Outcome == levels.OutcomeRunning || participant.Outcome == levels.OutcomeFailed)
+			once = once && participant.Kind == levels.KindCallback &&
+				(participant.Outcome == levels.OutcomeRunning || participant.Outcome == levels.OutcomeFailed)
 			fresh = fresh && !tags[participant.Tag] && participant.Tag >= m.state.FirstTag && participant.Tag < m.state.NextTag
 			tags[participant.Tag] = true
 		}

@@ -145,8 +145,9 @@ func (m *Machine) runView() *levels.RunView {
 	return &levels.RunView{
 		StopsClients: run.StopsClients,
 		Run:          run.Number, Sequence: run.Sequence, Level: run.level(), Top: run.LevelRange.Top, Phase: run.Phase,
-		Reason: run.Reason, Step: run.firstFailure(), Cause: run.Cause, Term: run.Info.Term, Started: run.Started, Participants: []levels.Participant{},
-		RetriesStop: run.retriesStop(),
+		Reason: run.Reason, Step: run.firstFailure(), Cause: run.Cause, Term: run.Info.Term, Started: run.Started,
+		Participants: []levels.Participant{},
+		RetriesStop:  run.retriesStop(),
 	}
 }
 

@@ -152,7 +152,8 @@ func (m *Machine) takeOverShutdown(running *OperationState, ev OperationRequeste
 	running.IsUrgent = running.IsUrgent || ev.isUrgent()
 	running.HadTakeoverTarget = running.HadTakeoverTarget && m.hasTakeoverTarget(ev)
 	running.BySystem = running.BySystem || ev.CallbacksOnly || isSystemRequest(ev.By)
-	keepsMode := running.IsUrgent || ev.Mode == levels.ModeReboot && (running.Mode == levels.ModeStandalone || running.Mode == levels.ModeSoftReboot)
+	keepsMode := running.IsUrgent ||
+		ev.Mode == levels.ModeReboot && (running.Mode == levels.ModeStandalone || running.Mode == levels.ModeSoftReboot)
 	if isSystemRequest(ev.By) && !keepsMode {
 		running.Mode = ev.Mode
 	}

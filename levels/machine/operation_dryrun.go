@@ -156,7 +156,9 @@ func (m *Machine) describeStage(stage Stage, stopped dryRun) []string {
 	target := stage.Target
 	units := stage.Units
 	if len(units) == 0 {
-		units = slices.DeleteFunc(slices.Clone(m.targets.Members[target]), func(u string) bool { return m.isRetained(target, stage.RetainedRole, u) })
+		units = slices.DeleteFunc(slices.Clone(m.targets.Members[target]), func(u string) bool {
+			return m.isRetained(target, stage.RetainedRole, u)
+		})
 	}
 	if stage.Kind == StageStop {
 		units = slices.Concat(units, m.formerOf(target))

@@ -118,7 +118,8 @@ func (m *Machine) changesLockBesideStart(ev OperationRequested) bool {
 func (m *Machine) validateArguments(ev OperationRequested) error {
 	switch {
 	case ev.Kind == levels.OperationUnknown || ev.Kind > levels.OperationStart:
-		return fmt.Errorf("%w: unknown operation of a node, want one of %q", levels.ErrInvalid, levels.OperationNames()[1:levels.OperationStart+1])
+		return fmt.Errorf("%w: unknown operation of a node, want one of %q", levels.ErrInvalid,
+			levels.OperationNames()[1:levels.OperationStart+1])
 	case ev.Mode > levels.ModeSoftReboot:
 		return fmt.Errorf("%w: unknown mode, want one of %q", levels.ErrInvalid, levels.ModeNames()[1:])
 	case ev.Mode != levels.ModeNone && ev.Kind != levels.OperationShutdown:
@@ -181,7 +182,8 @@ func (m *Machine) unmetRolePreconditions(ev OperationRequested) []levels.Problem
 		reasons = append(reasons, m.lockReasons(ev)...)
 	case levels.OperationSwitchover:
 		reasons = slices.Concat(reasons, m.switchReasons(ev), m.recovery().obsoleteMoveReasons(ev))
-	case levels.OperationUnknown, levels.OperationShutdown, levels.OperationStart, levels.OperationClusterShutdown, levels.OperationRollingReboot:
+	case levels.OperationUnknown, levels.OperationShutdown, levels.OperationStart, levels.OperationClusterShutdown,
+		levels.OperationRollingReboot:
 	}
 
 	return reasons
@@ -229,7 +231,8 @@ func (m *Machine) switchReasons(ev OperationRequested) []levels.Problem {
 	case !m.isMaster() && m.state.Master == "":
 		return []levels.Problem{advise(advice.NoMasterToSwitch, m.state.Role)}
 	case !m.isMaster() && m.state.Role == levels.RoleMaster:
-		return obstacle(levels.ProblemNotMaster, fmt.Sprintf("this node is giving up the master role; run the command on the master %s", m.state.Master))
+		return obstacle(levels.ProblemNotMaster,
+			fmt.Sprintf("this node is giving up the master role; run the command on the master %s", m.state.Master))
 	case !m.isMaster():
 		return obstacle(levels.ProblemNotMaster, fmt.Sprintf("this node is %v; run the command on the master %s", m.state.Role, m.state.Master))
 	case ev.To == m.state.Config.Node:

@@ -130,7 +130,8 @@ func (m *Machine) skipsCall(run *RunState, r *levels.Registration) bool {
 func (m *Machine) callsClients(part *clientPart, sequence levels.Sequence) bool {
 	levelRange := m.levelRange(sequence)
 	for index := range levelRange.Len() {
-		if clients, _ := m.calledAt(part, levels.Position{Sequence: sequence, Level: levelRange.At(index)}); clients && (sequence != levels.Shut || index < part.ShutLevels) {
+		clients, _ := m.calledAt(part, levels.Position{Sequence: sequence, Level: levelRange.At(index)})
+		if clients && (sequence != levels.Shut || index < part.ShutLevels) {
 			return true
 		}
 	}
@@ -145,7 +146,9 @@ func (m *Machine) clientSequences(op *OperationState) []levels.Sequence {
 	}
 	part := &op.Clients
 	role := m.state.Role
-	hasClients := slices.ContainsFunc(slices.Collect(maps.Keys(m.targets.Members)), func(t levels.Target) bool { return len(m.clientsOf(part, t)) > 0 })
+	hasClients := slices.ContainsFunc(slices.Collect(maps.Keys(m.targets.Members)), func(t levels.Target) bool {
+		return len(m.clientsOf(part, t)) > 0
+	})
 
 	return slices.DeleteFunc([]levels.Sequence{levels.Demote, levels.Disqualify, levels.Shut}, func(sequence levels.Sequence) bool {
 		isDue := sequence == levels.Shut || role.Leads() || sequence == levels.Disqualify && role == levels.RoleSpare

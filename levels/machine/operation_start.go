@@ -28,7 +28,10 @@ func (m *Machine) startStoppedUnits() {
 	}
 	m.state.RegisterUntil = m.now.Add(secondAttemptLimit)
 	// Units are started for a target. This one stays inactive.
-	m.emit(StartUnits{Task: m.nextTask(), Target: levels.SequenceTarget(levels.Position{Sequence: levels.Shut, Level: levels.Last}), Units: m.stoppedUnits(), Since: m.now})
+	m.emit(StartUnits{
+		Task: m.nextTask(), Target: levels.SequenceTarget(levels.Position{Sequence: levels.Shut, Level: levels.Last}), Units: m.stoppedUnits(),
+		Since: m.now,
+	})
 }
 
 func (m *Machine) stoppedUnits() []string {

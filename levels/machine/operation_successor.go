@@ -214,7 +214,8 @@ func (m *Machine) successorReady(w *SuccessorWait) bool {
 	default:
 		vice := m.state.RoleHolders.Vice
 
-		return vice.Node == node && vice.Role == levels.RoleVice && vice.State == levels.StateUp && vice.RunningLevel.Sequence == levels.SequenceUnknown
+		return vice.Node == node && vice.Role == levels.RoleVice && vice.State == levels.StateUp &&
+			vice.RunningLevel.Sequence == levels.SequenceUnknown
 	}
 }
 

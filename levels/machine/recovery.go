@@ -33,7 +33,14 @@ func (m *Machine) handleFailedMembers() bool {
 
 // retreat lets a master end its start if it is blocked, or if clients do not reach it. A stalled run has handleStall for that.
 func (m *Machine) retreat() bool {
-	return m.isStartingAsMaster() && !m.isStalled() && m.gatherFacts().HasCauseToRetreat() && m.handleFailedMembers()
+	if !m.isStartingAsMaster() || m.isStalled() {
+		return false
+	}
+	held, _ := m.heldFault()
+	// a run asks at each stage, so most must be cheap
+	mayHaveCause := held.Kind != "" || m.memory.LacksComponent() || m.checks.MayBeUnreachable()
+
+	return mayHaveCause && m.gatherFacts().HasCauseToRetreat() && m.handleFailedMembers()
 }
 
 // giveRoleBack ends the mastership without a switchover, as after a failed promote.
@@ -106,16 +113,16 @@ func (m *Machine) expireRecovery() {
 	units := m.supervision()
 	units.Expire()
 	isAtRest := m.isAtRest()
-	units.FollowNewServices(m.work(), isAtRest)
+	work := m.work()
+	units.FollowNewServices(work, isAtRest)
 	if isAtRest {
 		units.DropCarriedStops()
 	}
-	m.followInterruption()
+	m.followInterruption(units, work)
 }
 
-func (m *Machine) followInterruption() {
-	units := m.supervision()
-	units.FollowInterruption(m.work(), units.HasKeptStopped() && m.gatherFacts().MayLackStopped())
+func (m *Machine) followInterruption(units *recovery.Supervision, work *recovery.Work) {
+	units.FollowInterruption(work, units.HasKeptStopped() && m.gatherFacts().MayLackStopped())
 }
 
 // recoveryWake returns the next deadline of the recovery, or 0.
@@ -161,10 +168,12 @@ func (m *Machine) forgetRecovery(isRepaired bool) bool {
 
 // retryOrForget is retry. A retry of promote also ends the delays of the recovery.
 func (m *Machine) retryOrForget(sequence levels.Sequence) error {
-	if run := m.state.Run; m.isStalled() && run.Phase == levels.PhaseWaiting && run.Sequence == sequence { // it waits for a unit that has failed
+	if run := m.state.Run; m.isStalled() && run.Phase == levels.PhaseWaiting && run.Sequence == sequence {
+		// it waits for a unit that has failed
 		return m.sync(SyncRequested{})
 	}
-	isBusy := m.state.Run != nil && m.state.Run.Sequence != levels.Init // init may wait for a master, which the marks keep this node from becoming
+	// init may wait for a master, which the marks keep this node from becoming
+	isBusy := m.state.Run != nil && m.state.Run.Sequence != levels.Init
 	if sequence != levels.Promote || isBusy || !m.forgetRecovery(true) {
 		return m.retry(sequence)
 	}

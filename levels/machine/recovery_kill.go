@@ -51,7 +51,9 @@ func (m *Machine) noteKilled(ev TaskFinished) {
 	if run == nil || len(ev.Members) != 1 {
 		return
 	}
-	i := slices.IndexFunc(run.Participants, func(p ParticipantState) bool { return p.KillTask == ev.Task && p.Outcome == levels.OutcomeRunning })
+	i := slices.IndexFunc(run.Participants, func(p ParticipantState) bool {
+		return p.KillTask == ev.Task && p.Outcome == levels.OutcomeRunning
+	})
 	if i < 0 {
 		return
 	}

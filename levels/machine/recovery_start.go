@@ -136,7 +136,8 @@ func (m *Machine) handleStall() bool {
 	units := m.supervision()
 	work := m.work()
 	for _, target := range layout.Sorted(m.targets.Members) {
-		isAhead := target.Group == run.To.String() && !m.targets.Active[target] && target.Height() > levels.SequenceTarget(run.position()).Height()
+		isAhead := target.Group == run.To.String() && !m.targets.Active[target] &&
+			target.Height() > levels.SequenceTarget(run.position()).Height()
 		mayStart := func(unit string) bool {
 			return isAhead && layout.IsAddress(unit) && units.Blocker(target, unit, work) == ""
 		}

@@ -125,7 +125,9 @@ func (m *Machine) syncDeadline(limits []time.Duration, slack time.Duration) leve
 // true if none was active before, so that the target itself must be started.
 func (m *Machine) missingMembers(target levels.Target) (units []string, all bool) {
 	if sync := m.state.Sync; sync.FailedOnly {
-		return lists.Filter(m.units.FailedIn(target), func(unit string) bool { return sync.Units == nil || slices.Contains(sync.Units, unit) }), false
+		return lists.Filter(m.units.FailedIn(target), func(unit string) bool {
+			return sync.Units == nil || slices.Contains(sync.Units, unit)
+		}), false
 	}
 	if m.lostTargets[target] {
 		return m.targets.Members[target], true
@@ -186,7 +188,8 @@ func (m *Machine) finishSync(target levels.Target, member levels.Member) {
 		m.rememberFormer(target, member.Unit)
 	}
 	sync := m.state.Sync
-	m.supervision().FinishStart(target, member, recovery.Sync{IsRestart: slices.Contains(sync.Units, member.Unit), IsOfFailed: sync.FailedOnly})
+	m.supervision().FinishStart(target, member,
+		recovery.Sync{IsRestart: slices.Contains(sync.Units, member.Unit), IsOfFailed: sync.FailedOnly})
 }
 
 // sparedUnits returns the stopped units that a sync must not start as dependencies. An operator's sync starts them anyway.

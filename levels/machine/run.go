@@ -40,8 +40,9 @@ func (m *Machine) advanceOnce() bool {
 		return true
 	}
 	m.recovery().trackComponents()
-	m.tracker().expireAbsent()
-	m.tracker().refreshCatchUps()
+	programs := m.tracker()
+	programs.expireAbsent()
+	programs.refreshCatchUps()
 	m.followAwaited()
 	run := m.state.Run
 	switch {
@@ -157,7 +158,8 @@ func (m *Machine) invokeAll() {
 		m.reportFailure(i, m.neverRegisteredReason())
 	}
 	for i := range run.Participants {
-		if run.Phase != levels.PhaseCancelling && slices.Contains(missing, run.Participants[i].Name) && run.Participants[i].Outcome == levels.OutcomeFailed {
+		if run.Phase != levels.PhaseCancelling && slices.Contains(missing, run.Participants[i].Name) &&
+			run.Participants[i].Outcome == levels.OutcomeFailed {
 			m.applyPolicy(i)
 		}
 	}
@@ -218,7 +220,8 @@ func (m *Machine) levelReached() {
 		m.state.ReachedAny = true
 	case levels.Shut:
 		m.recordStoppedUnits()
-	case levels.Promote, levels.Demote, levels.Disqualify, levels.Qualify, levels.SequenceUnknown, levels.MasterChange, levels.Reconnect, levels.NodeChange:
+	case levels.Promote, levels.Demote, levels.Disqualify, levels.Qualify, levels.SequenceUnknown, levels.MasterChange, levels.Reconnect,
+		levels.NodeChange:
 	}
 	if run.atLast() {
 		m.finishRun(outcomeCompleted, "")
@@ -302,8 +305,9 @@ func (m *Machine) blankRun(st planStep) *RunState {
 		Sequence: st.sequence, From: st.from, To: st.to, Cause: st.cause,
 		LevelRange:     m.levelRange(st.sequence),
 		InitLevelRange: config.Sequences[levels.Init].LevelRange,
-		RoleLevelRange: levels.LevelRange{Top: max(config.Sequences[levels.Init].LevelRange.Top, config.Sequences[levels.Promote].LevelRange.Top)},
-		LostLease:      st.lost,
+		RoleLevelRange: levels.LevelRange{Top: max(config.Sequences[levels.Init].LevelRange.Top,
+			config.Sequences[levels.Promote].LevelRange.Top)},
+		LostLease: st.lost,
 	}
 }
 

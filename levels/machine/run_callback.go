@@ -124,7 +124,8 @@ func (m *Machine) clientVanished(client levels.ClientID, wasUnwatched bool) {
 		m.closeInvocation(i)
 		switch {
 		case participant.Outcome != levels.OutcomeRunning:
-		case wasUnwatched && m.tracker().isOfMember(&participant.Registration): // the guard or the bus may have ended it, which is not its failure
+		case wasUnwatched && m.tracker().isOfMember(&participant.Registration):
+			// the guard or the bus may have ended it, which is not its failure
 			m.await(i, participant.Registration, reasonAbsent)
 		default:
 			m.reportFailure(i, "client disconnected")

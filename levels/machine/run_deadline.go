@@ -109,7 +109,8 @@ func (m *Machine) stopTimedOutMember(i int) {
 // member that survived SIGKILL.
 func (m *Machine) escalate(i int) {
 	participant := &m.state.Run.Participants[i]
-	continues := m.state.Run.Phase == levels.PhaseCancelling || participant.Policy == levels.PolicyContinue || participant.Policy == levels.PolicyFence
+	continues := m.state.Run.Phase == levels.PhaseCancelling || participant.Policy == levels.PolicyContinue ||
+		participant.Policy == levels.PolicyFence
 	if participant.StopAttempts == 1 && continues {
 		participant.StopAttempts = 2
 		m.requestUnitStop(i, true)

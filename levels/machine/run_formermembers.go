@@ -50,7 +50,9 @@ func (m *Machine) dropFormer(matches func(levels.MemberView) bool) {
 }
 
 func (m *Machine) formerOf(target levels.Target) []string {
-	return lists.FilterMap(m.state.FormerMembers, func(former levels.MemberView) (string, bool) { return former.Unit, former.Target == target })
+	return lists.FilterMap(m.state.FormerMembers, func(former levels.MemberView) (string, bool) {
+		return former.Unit, former.Target == target
+	})
 }
 
 // stopFormer stops the former members of a target.
@@ -94,7 +96,9 @@ func (m *Machine) stopUnreported(task Task) {
 
 // FormerMembers returns the units that the role has started and not stopped yet, and that its targets no longer want.
 func (m *Machine) FormerMembers(role levels.Role) []string {
-	units := lists.FilterMap(m.state.FormerMembers, func(v levels.MemberView) (string, bool) { return v.Unit, v.Target.Group == role.String() })
+	units := lists.FilterMap(m.state.FormerMembers, func(v levels.MemberView) (string, bool) {
+		return v.Unit, v.Target.Group == role.String()
+	})
 	if run := m.state.Run; run != nil {
 		for i := range run.Participants {
 			if p := &run.Participants[i]; p.Stop && p.Busy && p.Target.Group == role.String() {

@@ -149,7 +149,8 @@ func (m *Machine) holdLimit() levels.Instant {
 	op := m.state.Operation
 	run := m.state.Run
 	config := &m.state.Config.Recovery
-	if op == nil || run.OperationID != op.ID || (&levels.RunRecord{OperationReason: op.Reason}).ClusterOperation() != levels.OperationClusterShutdown {
+	if op == nil || run.OperationID != op.ID ||
+		(&levels.RunRecord{OperationReason: op.Reason}).ClusterOperation() != levels.OperationClusterShutdown {
 		return 0
 	}
 	if config.ShutdownTimeout > 0 && (config.HasShutdownTimeout || !run.canBeUndone()) {

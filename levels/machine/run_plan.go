@@ -60,7 +60,8 @@ func (m *Machine) planRoleChange() planStep {
 		return planStep{kind: stepRun, sequence: sequence, from: from, to: to, cause: cause, lost: m.lostLease(sequence)}
 	}
 	switch lettingGo := m.memory.LettingGo(m.node()); {
-	case to == levels.RoleUnknown, m.state.State != levels.StateJoining && m.state.State != levels.StateInitializing && m.state.State != levels.StateUp:
+	case to == levels.RoleUnknown,
+		m.state.State != levels.StateJoining && m.state.State != levels.StateInitializing && m.state.State != levels.StateUp:
 		return planStep{}
 	case m.state.State == levels.StateJoining:
 		if !m.state.MasterKnown || m.unregisteredComponent() != "" {
@@ -150,7 +151,9 @@ func (m *Machine) planOperation(op *OperationState) []planStep {
 		role = to
 	}
 	for _, sequence := range m.clientSequences(op) {
-		run(sequence, map[levels.Sequence]levels.Role{levels.Demote: levels.RoleSpare, levels.Disqualify: levels.RoleOffline, levels.Shut: role}[sequence])
+		run(sequence, map[levels.Sequence]levels.Role{
+			levels.Demote: levels.RoleSpare, levels.Disqualify: levels.RoleOffline, levels.Shut: role,
+		}[sequence])
 	}
 	if !op.AwaitsMaster && op.Kind != levels.OperationQualify && op.Kind != levels.OperationStart && role.Leads() {
 		run(levels.Demote, levels.RoleSpare)
@@ -180,7 +183,8 @@ func (m *Machine) planOperation(op *OperationState) []planStep {
 			run(levels.Shut, role)
 		}
 		steps = append(steps, planStep{kind: stepLeave, mode: op.Mode})
-	case levels.OperationSwitchover, levels.OperationStart, levels.OperationUnknown, levels.OperationClusterShutdown, levels.OperationRollingReboot:
+	case levels.OperationSwitchover, levels.OperationStart, levels.OperationUnknown, levels.OperationClusterShutdown,
+		levels.OperationRollingReboot:
 	}
 
 	return slices.DeleteFunc(steps, func(st planStep) bool {
@@ -282,7 +286,8 @@ func (m *Machine) cancelReason() string {
 		case desiredRole != run.To: // there is no other master, so this node promotes at once
 			return m.electionCause(desiredRole)
 		}
-	case levels.SequenceUnknown, levels.MasterChange, levels.Reconnect, levels.NodeChange, levels.Shut, levels.Demote, levels.Disqualify, levels.Qualify:
+	case levels.SequenceUnknown, levels.MasterChange, levels.Reconnect, levels.NodeChange, levels.Shut, levels.Demote, levels.Disqualify,
+		levels.Qualify:
 	}
 
 	return ""

@@ -131,7 +131,9 @@ func (m *Machine) missedCallbacks() (missed []levels.MissedCallback) {
 		}
 		if reason != "" {
 			isUnreachable[keyOf(r)] = true
-			missed = append(missed, levels.MissedCallback{Component: r.Component, Position: r.Position, Unit: r.Unit, Reason: reason, IsUnreachable: true})
+			missed = append(missed, levels.MissedCallback{
+				Component: r.Component, Position: r.Position, Unit: r.Unit, Reason: reason, IsUnreachable: true,
+			})
 		}
 	}
 

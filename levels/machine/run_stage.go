@@ -80,7 +80,8 @@ func (m *Machine) StartingRole() levels.Role {
 	switch run := m.state.Run; {
 	case m.state.Sync != nil:
 		return m.state.Role
-	case run == nil || run.Phase == levels.PhaseHeld || run.Sequence != levels.Init && run.Sequence != levels.Promote && run.Sequence != levels.Demote:
+	case run == nil || run.Phase == levels.PhaseHeld ||
+		run.Sequence != levels.Init && run.Sequence != levels.Promote && run.Sequence != levels.Demote:
 		return levels.RoleUnknown
 	default:
 		return run.To

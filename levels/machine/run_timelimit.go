@@ -47,7 +47,8 @@ func (m *Machine) followUntimed(ev TaskProgressed) {
 		case !isStalled && !isOverdue(p.Name) && !m.isOutOfTime(p, ev):
 			p.Deadline = 0
 			p.IsOverdue = false
-		case isStalled && !isOverdue(p.Name) && run.Phase == levels.PhaseCancelling && p.Outcome == levels.OutcomeRunning: // it may not have saved yet
+		case isStalled && !isOverdue(p.Name) && run.Phase == levels.PhaseCancelling && p.Outcome == levels.OutcomeRunning:
+			// it may not have saved yet
 			m.finishParticipant(i, levels.OutcomePassed, levels.ReasonCanceled)
 			m.reassign(i, 0)
 		case p.IsOverdue:
@@ -72,7 +73,8 @@ func (m *Machine) passEndless(ev TaskProgressed) {
 		p := &m.state.Run.Participants[i]
 		isOptional := m.state.Config.isMadeOptional(p.Name, p.Position, p.Registration.OnFailure)
 		if p.Outcome == levels.OutcomeRunning && p.Deadline == 0 && isOptional && m.now >= p.Started.Add(defaultTimeout) {
-			m.handleMemberFinished(ev.Task, levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: "it still runs after " + defaultTimeout.String()})
+			m.handleMemberFinished(ev.Task,
+				levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: "it still runs after " + defaultTimeout.String()})
 			m.reassign(i, 0)
 		}
 	}

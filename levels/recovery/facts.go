@@ -72,8 +72,13 @@ func (g *gatherer) describeFaults(faults []*Fault) {
 		return
 	}
 	isSynced := func(e *end) bool { return g.Syncing[e.Unit] }
-	synced := lists.Filter(layout.Sorted(g.Units.ended), func(target levels.Target) bool { return slices.ContainsFunc(g.Units.ended[target], isSynced) })
-	mayRepair := setOf(lists.Filter(g.Health.Units, func(u levels.NodeUnit) bool { return u.RestartMayHelp }), func(u levels.NodeUnit) string { return u.Unit })
+	synced := lists.Filter(layout.Sorted(g.Units.ended), func(target levels.Target) bool {
+		return slices.ContainsFunc(g.Units.ended[target], isSynced)
+	})
+	mayRepair := map[string]bool{}
+	for _, u := range g.Health.Units {
+		mayRepair[u.Unit] = u.RestartMayHelp
+	}
 	isFollowed := setOf(g.Health.Followed, func(name string) string { return name })
 	for _, f := range faults {
 		u := g.of(f.Unit)
@@ -123,14 +128,17 @@ func (g *gatherer) servesClients() bool {
 	isSilent := setOf(lists.Filter(g.faults, (*Fault).isSilent), func(f *Fault) string { return f.Unit })
 	hasAddress := g.Targets.HasAddress()
 	isReachable := g.Targets.HasOnMaster(g.isUpAddress)
-	servesByNode := slices.ContainsFunc(g.Health.Units, func(u levels.NodeUnit) bool { return layout.IsService(u.Unit) && u.Outage == "" && !isSilent[u.Unit] })
+	servesByNode := slices.ContainsFunc(g.Health.Units, func(u levels.NodeUnit) bool {
+		return layout.IsService(u.Unit) && u.Outage == "" && !isSilent[u.Unit]
+	})
 	serves := func(target levels.Target, name string) bool {
 		// Without an address, the clients of a service of all nodes do not depend on the master.
 		isOfClients := layout.IsService(name) && !layout.ServesAddresses(name) && (hasAddress || !layout.IsOfAllRoles(target))
 		if !isOfClients || !g.runs(target, name, &g.Work) || isSilent[name] || g.Useless[name] {
 			return false
 		}
-		awaitsPromote := g.FailedStep != nil && (g.FailedStep.Unit == name || g.Targets.WantedBy(levels.RoleVice, name)) // it may still be a replica
+		// it may still be a replica
+		awaitsPromote := g.FailedStep != nil && (g.FailedStep.Unit == name || g.Targets.WantedBy(levels.RoleVice, name))
 
 		return !awaitsPromote && layout.IsService(g.Blocker(target, name, &g.Work)) // without its storage it serves nothing
 	}

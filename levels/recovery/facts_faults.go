@@ -145,7 +145,9 @@ func (g *gatherer) blockingFaults() (faults []*Fault) {
 	if g.Held.Kind == "" || slices.ContainsFunc(faults, func(absent *Fault) bool { return absent.Name == g.Held.Name }) {
 		return faults
 	}
-	held := &Fault{Fault: g.Held, handicap: levels.HandicapAllServices, isBlocking: true, grace: BlockedDelay, awaitsOperator: g.AwaitsOperator}
+	held := &Fault{
+		Fault: g.Held, handicap: levels.HandicapAllServices, isBlocking: true, grace: BlockedDelay, awaitsOperator: g.AwaitsOperator,
+	}
 	if held.Kind == levels.FaultUnit {
 		held.Unit = held.Name
 	}
@@ -209,7 +211,9 @@ func (g *gatherer) promoteFaults() []*Fault {
 	if backoff == nil || !backoff.Active && (!backoff.IsRecent || isRetrying) {
 		return nil
 	}
-	fault := &Fault{Fault: levels.Fault{Kind: levels.FaultPromote, Name: backoff.Role.String(), Text: backoff.Reason}, handicap: levels.HandicapService}
+	fault := &Fault{
+		Fault: levels.Fault{Kind: levels.FaultPromote, Name: backoff.Role.String(), Text: backoff.Reason}, handicap: levels.HandicapService,
+	}
 	if backoff.LastUntil != 0 { // resets weigh less than any service that does not work
 		fault.handicap = levels.HandicapHalfService - levels.HandicapMinor
 	}

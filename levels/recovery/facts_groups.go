@@ -41,7 +41,9 @@ func (s *Supervision) HealthForGroups(facts *Facts, units, checks []string) (hea
 
 func (s *Supervision) nodeUnit(facts *Facts, name string, ended []levels.MemberView) levels.NodeUnit {
 	outage := (&levels.View{EndedMembers: ended}).OwnOutage()
-	hasStarted := slices.ContainsFunc(s.Targets.Of(name), func(target levels.Target) bool { return layout.RunsOnMaster(target) && s.of(name).hasStarted(target) })
+	hasStarted := slices.ContainsFunc(s.Targets.Of(name), func(target levels.Target) bool {
+		return layout.RunsOnMaster(target) && s.of(name).hasStarted(target)
+	})
 	isAwaited := !hasStarted && !s.IsReady // init may still start it
 	if isAwaited {
 		outage = cmp.Or(outage, levels.Outage{Kind: levels.OutageFailure, Text: name + " has not started yet"})

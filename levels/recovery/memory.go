@@ -202,6 +202,11 @@ func (m *Memory) TrackComponents(now levels.Instant, needed []string, isAbsent f
 	}
 }
 
+// LacksComponent reports whether one of them is absent.
+func (m *Memory) LacksComponent() bool {
+	return m.find(func(f *Failure) bool { return f.Kind == lacksComponent }) != nil
+}
+
 // TrackFaults records when each fault began and ended, and under which master.
 func (m *Memory) TrackFaults(s *Supervision, situation *Situation, isAtRest bool) {
 	if s.hasOtherMaster() {
@@ -214,7 +219,8 @@ func (m *Memory) TrackFaults(s *Supervision, situation *Situation, isAtRest bool
 		if f.Kind == hasFault && f.Until == 0 && !isPresent[keyOf(f.Fault)] {
 			f.Until = s.Now.Add(steadyTime)
 		}
-		if f.Kind == gaveUpWith && isSettledVice && s.Targets.WantedBy(levels.RoleVice, f.Unit) { // the vice runs the unit, so its present state counts
+		if f.Kind == gaveUpWith && isSettledVice && s.Targets.WantedBy(levels.RoleVice, f.Unit) {
+			// the vice runs the unit, so its present state counts
 			f.Lacked = 0
 			f.RecentUntil = 0
 		}

@@ -23,7 +23,9 @@ func (m *Memory) Backoff(n *Node) *levels.PromoteBackoff {
 	if f == nil || f.Count == 0 {
 		return nil
 	}
-	backoff := &levels.PromoteBackoff{Failures: f.Count, Role: f.Role, Reason: f.Fault.Text, Step: f.Step, Since: f.At, IsRecent: f.RecentUntil != 0}
+	backoff := &levels.PromoteBackoff{
+		Failures: f.Count, Role: f.Role, Reason: f.Fault.Text, Step: f.Step, Since: f.At, IsRecent: f.RecentUntil != 0,
+	}
 	if f.IsBarring {
 		backoff.Active = true
 		backoff.Until = n.backoffEnd(f)

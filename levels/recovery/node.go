@@ -190,7 +190,9 @@ func (n *Node) IsListed(target levels.Target, unit string) bool {
 
 // isRequired reports whether a master needs the unit to be fit.
 func (n *Node) isRequired(unit string) bool {
-	return slices.ContainsFunc(n.Targets.Of(unit), func(target levels.Target) bool { return layout.RunsOnMaster(target) && !n.IsOptional(target, unit) })
+	return slices.ContainsFunc(n.Targets.Of(unit), func(target levels.Target) bool {
+		return layout.RunsOnMaster(target) && !n.IsOptional(target, unit)
+	})
 }
 
 // isOfMasterAlone reports whether the member is one of the master, of which the vice shows nothing.

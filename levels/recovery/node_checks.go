@@ -39,6 +39,8 @@ type Checks struct {
 	asksNeighbors bool
 	// hasLostPeer means that such a machine answers, while the only other node on that network has stopped doing so.
 	hasLostPeer bool
+	// hasOfReach means that a check of whether clients reach the node does not pass.
+	hasOfReach bool
 	// hasNotServing means that a unit of all nodes does not serve, and has no verdict yet.
 	hasNotServing bool
 }
@@ -58,12 +60,16 @@ func NewChecks(views []levels.CheckView) Checks {
 			checks.answeredPorts |= checks.portBits[c.Name]
 		}
 		checks.asksNeighbors = checks.asksNeighbors || reading.Sensor == clientnet.Neighbors && !reading.HasNobodyToAsk
+		checks.hasOfReach = checks.hasOfReach || c.isOfReach() && (c.State == levels.CheckFailing || c.IsNotServing)
 		checks.hasLostPeer = checks.hasLostPeer || c.PeerLost
 		checks.hasNotServing = checks.hasNotServing || c.IsNotServing
 	}
 
 	return checks
 }
+
+// MayBeUnreachable reports whether a check of whether clients reach the node does not pass.
+func (c *Checks) MayBeUnreachable() bool { return c.hasOfReach }
 
 // IsPortAnswered reports whether a machine outside the cluster answers the check of a port on the node with that standing.
 func (c *Checks) IsPortAnswered(name string, on levels.Standing) bool {

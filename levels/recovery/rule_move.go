@@ -201,7 +201,9 @@ func (n *Facts) weighMove(move *Move, peer *peerFacts, assumed, own levels.Handi
 
 // isSuspectFor reports whether the services of the master have failed on the node, so that a restart in place is the better first try.
 func (p *peerFacts) isSuspectFor(f *Fault) bool {
-	return p.Standing.GaveUp && f.IsOfMaster() || slices.ContainsFunc(p.Faults, func(other levels.Fault) bool { return other.Kind == levels.FaultStart })
+	return p.Standing.GaveUp && f.IsOfMaster() || slices.ContainsFunc(p.Faults, func(other levels.Fault) bool {
+		return other.Kind == levels.FaultStart
+	})
 }
 
 // warmUpEnd returns how long a restarted unit may still take for its first answer, if a move would interrupt other services, and else 0.

@@ -58,7 +58,8 @@ func (n *Facts) rowOf(f *Fault) row {
 		return row{ruleNewService, never, atOnce}
 	case n.isShared(f) && (f.isAtWork() || n.nextTurn(f) == never): // some clients are served, and a move would only interrupt them
 		return row{ruleShared, never, n.sharedRestartTime(f)}
-	case n.keepsStop && f.handicap < levels.HandicapAllServices: // the next master would undo the stop; only a fault of the whole node is worth that
+	case n.keepsStop && f.handicap < levels.HandicapAllServices:
+		// the next master would undo the stop; only a fault of the whole node is worth that
 		return row{ruleKeptStop, never, atOnce}
 	case n.mayFollowFromStop(f):
 		return row{ruleInterrupted, never, atOnce}

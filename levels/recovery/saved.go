@@ -113,7 +113,8 @@ func Save(units *Units, memory *Memory) Saved {
 			saved.Failures = append(saved.Failures, Failure{Kind: savedAway, Fault: name, Until: u.wasAwayUntil})
 		}
 		if u.novelty.trial != untried {
-			saved.Failures = append(saved.Failures, Failure{Kind: savedTrial, Fault: name, RecentUntil: u.novelty.provenAt, Until: u.novelty.forgetAt})
+			saved.Failures = append(saved.Failures,
+				Failure{Kind: savedTrial, Fault: name, RecentUntil: u.novelty.provenAt, Until: u.novelty.forgetAt})
 		}
 	}
 	slices.SortFunc(saved.Outcomes, func(a, b levels.MemberView) int {

@@ -144,7 +144,9 @@ func (s *Supervision) endedMembers() []levels.MemberView {
 // Observed returns the units that should be active, sorted.
 func (s *Supervision) Observed() []string {
 	return s.names(func(u *unit) bool {
-		return slices.ContainsFunc(s.Targets.Of(u.name), func(target levels.Target) bool { return s.Targets.Active[target] && u.isObserved(target) })
+		return slices.ContainsFunc(s.Targets.Of(u.name), func(target levels.Target) bool {
+			return s.Targets.Active[target] && u.isObserved(target)
+		})
 	})
 }
 

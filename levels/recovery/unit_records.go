@@ -146,7 +146,9 @@ func (s *Units) MarkStuck(name string) { s.supervise(name).isStuck = true }
 // SetOutcome records the result of a start or a stop. One that has succeeded ends a fault of the member.
 func (s *Supervision) SetOutcome(target levels.Target, member levels.Member) {
 	if s.Targets.Wants(target, member.Unit) {
-		s.record(member.Unit).outcomes[target] = levels.MemberView{Unit: member.Unit, Target: target, Outcome: member.Outcome, Reason: member.Reason}
+		s.record(member.Unit).outcomes[target] = levels.MemberView{
+			Unit: member.Unit, Target: target, Outcome: member.Outcome, Reason: member.Reason,
+		}
 	}
 	if member.Outcome.Succeeded() {
 		s.forgetEnd(target, member.Unit)

@@ -101,7 +101,8 @@ func (s *Supervision) DeferBlocked(target levels.Target, units []string, work *W
 // FailIfMissed makes a failure of a skipped start if clients miss the unit: it has run here before this restart, or it is a listed service
 // with an unmet condition.
 func (n *Node) FailIfMissed(target levels.Target, member levels.Member, isRestart bool) levels.Member {
-	if isRestart && member.Outcome == levels.OutcomeSkipped || member.IsUnmet && n.IsListed(target, member.Unit) && !n.isMadeOptional(target, member.Unit) {
+	if isRestart && member.Outcome == levels.OutcomeSkipped ||
+		member.IsUnmet && n.IsListed(target, member.Unit) && !n.isMadeOptional(target, member.Unit) {
 		member.Outcome = levels.OutcomeFailed
 	}
 

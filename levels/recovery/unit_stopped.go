@@ -233,7 +233,8 @@ func (s *Supervision) DropCarriedStops() {
 		if u.carried == notCarried {
 			continue
 		}
-		isActive := len(s.Targets.ActiveOf(u.name)) > 0 || u.name == names.PostgreSQLUnit && len(s.Targets.ActiveOf(names.PostgreSQLSpareUnit)) > 0
+		isActive := len(s.Targets.ActiveOf(u.name)) > 0 ||
+			u.name == names.PostgreSQLUnit && len(s.Targets.ActiveOf(names.PostgreSQLSpareUnit)) > 0
 		isElsewhere := s.IsMasterKnown && s.hasOtherMaster() && (s.OtherVice != "" || !s.Targets.WantedBy(levels.RoleVice, u.name))
 		if isActive || isElsewhere {
 			u.carried = notCarried

@@ -82,6 +82,7 @@ func (v *vacancy) start(now Instant) {
 
 // beginMastership and endMastership follow the role of this node, whose own addresses no probe finds.
 func (v *vacancy) beginMastership() { v.alone = Overlap{} }
+
 func (v *vacancy) endMastership(now Instant) {
 	v.occupiedAt = now
 	v.attendedUntil = 0

@@ -3,7 +3,6 @@
 package layout
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -99,5 +98,11 @@ func (t *Targets) HasAddress() bool { return t.hasAddress }
 
 // Sorted returns the keys of a map in the order of Compare.
 func Sorted[V any](byTarget map[levels.Target]V) []levels.Target {
-	return slices.SortedFunc(maps.Keys(byTarget), Compare)
+	var targets []levels.Target
+	for target := range byTarget {
+		targets = append(targets, target)
+	}
+	slices.SortFunc(targets, Compare)
+
+	return targets
 }

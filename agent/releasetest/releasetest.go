@@ -39,8 +39,17 @@ func Compare(t *testing.T, file string, types map[string]any) {
 
 			continue
 		}
-		if written, err := json.Marshal(value.Interface()); err != nil || !bytes.Equal(written, stored.Value) {
+		if written, err := json.Marshal(value.Interface()); err != nil || !reflect.DeepEqual(parse(written), parse(stored.Value)) {
 			t.Errorf("%s: got\n%s, %v\nwant\n%s", stored.Name, written, err, stored.Value)
 		}
 	}
+}
+
+// parse drops only the order of the keys, which no reader sees. It returns nil for a text that is no JSON.
+func parse(text []byte) (value any) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	_ = decoder.Decode(&value)
+
+	return value
 }

@@ -33,7 +33,7 @@ func readFiles(t *testing.T, pattern string) string {
 func TestEachRuleHasWordsAScenarioAndALineInTheManual(t *testing.T) {
 	t.Parallel()
 	var declared, worded []string
-	for _, match := range regexp.MustCompile(`Rule = "(.+)"`).FindAllStringSubmatch(readFiles(t, "levels/*.go")+readFiles(t, "levels/*/*.go"), -1) {
+	for _, match := range regexp.MustCompile(`Rule = "([a-z -]+)"`).FindAllStringSubmatch(readFiles(t, "levels/*.go")+readFiles(t, "levels/*/*.go"), -1) {
 		declared = append(declared, match[1])
 	}
 	scenarios := readFiles(t, "levels/machine/testdata/scenarios/*")

@@ -15,6 +15,7 @@ import (
 type moment struct {
 	tracker     tracker
 	supervision recovery.Supervision
+	work        recovery.Work
 }
 
 // tracker returns the callbacks, with the node as it is now. Do not keep the result across a change of the node.
@@ -70,8 +71,10 @@ func (m *Machine) node() *recovery.Node {
 	return node
 }
 
+// work returns what the machine is doing to the units now. The next call overwrites the result.
 func (m *Machine) work() *recovery.Work {
-	work := &recovery.Work{}
+	work := &m.moment.work
+	*work = recovery.Work{}
 	if m.state.Sync != nil {
 		work.Syncing = m.state.Sync.units(m.targets)
 	}

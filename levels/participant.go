@@ -31,6 +31,17 @@ type Registration struct {
 	OnFailure Policy        `json:"on_failure,omitempty"`
 	// CatchUp asks for the call even if the node has passed the level on its way to its present role.
 	CatchUp bool `json:"catch_up,omitempty"`
+	// NoCatchUp refuses even the calls that make a master, which a late program gets by default.
+	NoCatchUp bool `json:"no_catch_up,omitempty"`
+	// IsPrimary asks, with a level of promote, for all calls of a primary: at that level of init or promote when the node becomes master,
+	// and at the mirror level of demote when it ceases to be. The machine makes three registrations of it.
+	IsPrimary bool `json:"primary,omitempty"`
+	// PartOf is set in the two for init and demote. It is the ID of the third, which is the only one that the client knows.
+	PartOf RegistrationID `json:"part_of,omitempty"`
+	// Caller is the unit of the client, if that has named another one as Unit.
+	Caller string `json:"caller,omitempty"`
+	// EndsWithUnit means that what the client has promoted is known to run in Unit, so that a kill ends it.
+	EndsWithUnit bool `json:"ends_with_unit,omitempty"`
 	// PID is the process of the client, or 0 if that is unknown. It tells a program that has reconnected from one that has restarted.
 	PID uint32 `json:"pid,omitempty"`
 }

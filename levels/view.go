@@ -161,6 +161,7 @@ type InvocationView struct {
 	Failover     bool         `json:"failover,omitempty"`
 	Initial      bool         `json:"initial,omitempty"`
 	CatchUp      bool         `json:"catch_up,omitempty"`
+	IsOwed       bool         `json:"owed,omitempty"`
 	Peer         PeerChange   `json:"peer,omitzero"`
 	Info         Info         `json:"info"`
 	Started      Instant      `json:"started"`

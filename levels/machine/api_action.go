@@ -31,6 +31,8 @@ type (
 		// CatchUp marks a call for a level that the node had passed when the component registered, or a promote of a process that
 		// has restarted during this change of role.
 		CatchUp bool
+		// IsOwed marks a call for demote that a kill has cut short, and that goes to the next process of the program.
+		IsOwed bool
 		// Peer is the subject of a call for NodeChange.
 		Peer levels.PeerChange
 		Info levels.Info

@@ -25,6 +25,8 @@ type Options struct {
 	Address string
 	// Group is the [[group]] that the backend runs, or empty.
 	Group string
+	// CheckMethod, if set, gets the name of each called method of the manager. Its error is the reply, and the backend is not called.
+	CheckMethod func(name string) error
 }
 
 // Server owns the name org.cssc.Agent1 and answers the calls to it. All methods are safe for
@@ -71,13 +73,30 @@ func New(options Options) *Server {
 		watchedClients: map[levels.ClientID]bool{},
 		qualified:      map[levels.NodeID]bool{},
 	}
-	tree, err := newObjectTree(s, s.managerMethods())
+	tree, err := newObjectTree(s, withCheck(s.managerMethods(), options.CheckMethod))
 	if err != nil {
 		panic("dbusapi: " + err.Error())
 	}
 	s.objects = tree
 
 	return s
+}
+
+func withCheck(methods []method, check func(name string) error) []method {
+	if check == nil {
+		return methods
+	}
+	for i, plain := range methods {
+		methods[i].prepare = func(c *call) (preparedCall, error) {
+			if err := check(plain.name); err != nil {
+				return preparedCall{}, err
+			}
+
+			return plain.prepare(c)
+		}
+	}
+
+	return methods
 }
 
 // Ready returns a channel that is closed when the server first owns its name.

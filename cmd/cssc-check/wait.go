@@ -6,16 +6,15 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/linux/process"
 )
 
 const (
@@ -40,7 +39,7 @@ func waitForCheck(ctx context.Context, checks []config.HealthCheck, name string,
 	logAt := time.Now().Add(time.Second)
 	for delay := firstRetryDelay; ; delay = min(delay*3/2, probe.check.Interval) {
 		failure := probe.run(ctx)
-		killOrphans()
+		process.KillChildren(killTimeout, nil)
 		if failure == "" {
 			return nil
 		}
@@ -59,26 +58,6 @@ func waitForCheck(ctx context.Context, checks []config.HealthCheck, name string,
 		}
 		if hasExited {
 			return fmt.Errorf("the service has exited before check %s passed: %s", name, failure)
-		}
-	}
-}
-
-// killOrphans kills the children of this process, and the children that it inherits from them.
-func killOrphans() {
-	for end := time.Now().Add(killTimeout); time.Now().Before(end); <-time.After(removeInterval) {
-		lists, _ := filepath.Glob("/proc/self/task/*/children")
-		var children []string
-		for _, list := range lists {
-			text, _ := os.ReadFile(list) // the thread may have ended
-			children = append(children, strings.Fields(string(text))...)
-		}
-		if len(children) == 0 {
-			return
-		}
-		for _, child := range children {
-			if pid, err := strconv.Atoi(child); err == nil && unix.Kill(pid, unix.SIGKILL) == nil {
-				_, _ = unix.Wait4(pid, nil, unix.WNOHANG, nil)
-			}
 		}
 	}
 }

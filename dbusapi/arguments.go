@@ -106,7 +106,7 @@ func quote(text string) string {
 
 // checkPosition parses the name of a sequence and checks the number of a level.
 func checkPosition(sequence string, level int32) (levels.Position, error) {
-	parsed, err := checkSequence(sequence, levels.ParseRegistrationSequence)
+	parsed, err := checkSequence(sequence, parseRegisteredSequence)
 	if err != nil {
 		return levels.Position{}, err
 	}
@@ -116,6 +116,15 @@ func checkPosition(sequence string, level int32) (levels.Position, error) {
 	}
 
 	return levels.Position{Sequence: parsed, Level: number}, nil
+}
+
+// parseRegisteredSequence also accepts the word for a primary, which has its position in promote.
+func parseRegisteredSequence(text string) (levels.Sequence, error) {
+	if text == levels.PrimaryWord {
+		return levels.Promote, nil
+	}
+
+	return levels.ParseRegistrationSequence(text)
 }
 
 func checkSequence(text string, parse func(string) (levels.Sequence, error)) (levels.Sequence, error) {
@@ -129,6 +138,10 @@ func parseRegistration(body []any) (levels.Registration, error) {
 	sequence := body[1].(string)
 	level := body[2].(int32)
 	given := body[3].(map[string]dbus.Variant)
+	allowed := []option{{"cookie", "t"}, {"timeout-usec", "t"}, {"on-failure", "s"}, {"catch-up", "b"}}
+	if sequence == levels.PrimaryWord {
+		allowed = append(allowed, option{"unit", "s"})
+	}
 	position, err := checkPosition(sequence, level)
 	if err != nil {
 		return registration, err
@@ -136,13 +149,17 @@ func parseRegistration(body []any) (levels.Registration, error) {
 	if err = checkComponent(component); err != nil {
 		return registration, err
 	}
-	values, err := decodeOptions(given, []option{{"cookie", "t"}, {"timeout-usec", "t"}, {"on-failure", "s"}, {"catch-up", "b"}})
+	values, err := decodeOptions(given, allowed)
 	if err != nil {
 		return registration, err
 	}
-	registration = levels.Registration{Component: component, Position: position}
+	registration = levels.Registration{Component: component, Position: position, IsPrimary: sequence == levels.PrimaryWord}
 	registration.Cookie, _ = values["cookie"].(uint64)
-	registration.CatchUp, _ = values["catch-up"].(bool)
+	registration.CatchUp = values["catch-up"] == true
+	registration.NoCatchUp = values["catch-up"] == false
+	if registration.Unit, err = serviceOption(values, "unit", "redis-server.service"); err != nil {
+		return registration, err
+	}
 	if micros, found := values["timeout-usec"].(uint64); found {
 		if micros == 0 || micros > MaxTimeoutUSec {
 			return registration, fmt.Errorf("%w: option timeout-usec is %d, want 1…%d", levels.ErrInvalid, micros, MaxTimeoutUSec)
@@ -195,9 +212,8 @@ func parseOperation(body []any) (machine.OperationRequested, error) {
 			return request, fmt.Errorf("%w: option %s applies to %s, not to %s", levels.ErrInvalid, own.key, own.kind, kind)
 		}
 	}
-	if _, hasUnit := values["run"]; hasUnit && !regexp.MustCompile(`^[\w:.@\\-]{1,247}\.service$`).MatchString(request.Unit) {
-		return request, fmt.Errorf("%w: option run is %s, want the name of a service, such as apt-upgrade.service",
-			levels.ErrInvalid, quote(request.Unit))
+	if _, err = serviceOption(values, "run", "apt-upgrade.service"); err != nil {
+		return request, err
 	}
 	if request.To, err = parseTo(kind, values); err != nil {
 		return request, err
@@ -205,6 +221,16 @@ func parseOperation(body []any) (machine.OperationRequested, error) {
 	request.Mode, err = parseMode(kind, flags, values)
 
 	return request, err
+}
+
+// serviceOption returns an option that names a service, or "" if it is absent.
+func serviceOption(values map[string]any, key, example string) (string, error) {
+	name, found := values[key].(string)
+	if found && (!regexp.MustCompile(`^[\w:.@\\-]{1,247}\.service$`).MatchString(name) || strings.HasSuffix(name, "@.service")) {
+		return "", fmt.Errorf("%w: option %s is %s, want the name of a service, such as %s", levels.ErrInvalid, key, quote(name), example)
+	}
+
+	return name, nil
 }
 
 // parseNode returns the name of a node, which is empty for this node. The agent checks whether the

@@ -29,6 +29,10 @@ func (s *Server) prepareSetCheckpoint(component string, c *call) (preparedCall, 
 	}
 
 	return componentCall(component, func(ctx context.Context) ([]any, error) {
+		if err := s.checkNothingOwed(ctx, c.client(), component); err != nil {
+			return nil, err
+		}
+
 		return result(s.backend.SetCheckpoint(ctx, component, term, data))
 	}), nil
 }

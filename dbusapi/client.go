@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -58,7 +59,7 @@ type Client struct {
 	// mu guards the fields below. It is never held during a call on the bus.
 	mu   sync.Mutex
 	link *clientLink // nil while disconnected
-	// changed is closed and replaced when link or its owner changes.
+	// changed is closed and replaced when link, its owner or the unit of a primary changes.
 	changed       chan struct{}
 	closed        bool
 	registrations map[registrationKey]*desiredRegistration
@@ -123,6 +124,7 @@ func (c *Client) Close() error {
 		return nil
 	}
 	c.closed = true
+	c.notifyChanged()
 	link := c.link
 	for _, call := range c.openInvocations {
 		call.cancel()
@@ -261,6 +263,8 @@ func (l *clientLink) DeliverSignal(iface, name string, signal *dbus.Signal) {
 		if iface == driverName && name == "NameOwnerChanged" {
 			l.ownerChanged(signal)
 		}
+	case strings.HasPrefix(string(signal.Path), systemdUnits): // only a hint for followUnit, which asks systemd
+		l.client.notifyChanged()
 	case signal.Sender != l.owner || l.client.closed:
 	case iface == ManagerInterface && name == "Callback":
 		if call, valid := parseCallback(signal.Body); valid {

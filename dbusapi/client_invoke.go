@@ -18,6 +18,8 @@ type openInvocation struct {
 	link   *clientLink
 	owner  string
 	cancel context.CancelFunc
+	// promotesPrimary marks a call that names promote, although it may belong to init.
+	promotesPrimary bool
 	// answering reports whether Done is sending the answer.
 	answering bool
 }
@@ -146,8 +148,10 @@ func newInvocation(row invocationRow, entry func(key string) (text string, numbe
 		Peer: levels.PeerChange{
 			Node: levels.NodeID(text("peer")), Address: text("peer-address"), Event: levels.PeerEvent(text("peer-event")),
 		},
-		Resume: number("resume") == 1,
-		Cookie: number("cookie"),
+		Resume:      number("resume") == 1,
+		Owed:        number("owed") == 1,
+		Cookie:      number("cookie"),
+		isOfPrimary: number("primary") == 1,
 		Info: levels.Info{
 			Node: levels.NodeID(text("node")), Cluster: text("cluster"), State: state, Role: role,
 			Term: levels.Term(number("term")), Master: levels.NodeID(text("master")), Vice: levels.NodeID(text("vice")),
@@ -159,7 +163,7 @@ func newInvocation(row invocationRow, entry func(key string) (text string, numbe
 // lock.
 func (c *Client) queueInvocation(link *clientLink, call Invocation) {
 	key := call.key()
-	r := c.registrations[key]
+	r := c.registrationOf(&call)
 	if r == nil || c.closedTags.tags[call.Tag] {
 		return
 	}
@@ -175,7 +179,9 @@ func (c *Client) queueInvocation(link *clientLink, call Invocation) {
 		}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	c.openInvocations[call.Tag] = &openInvocation{key: key, link: link, owner: link.owner, cancel: cancel}
+	c.openInvocations[call.Tag] = &openInvocation{
+		key: key, link: link, owner: link.owner, cancel: cancel, promotesPrimary: call.isOfPrimary && call.Sequence == levels.Promote,
+	}
 	c.handlerQueue.put(func() {
 		if ctx.Err() == nil {
 			r.handler(ctx, call)
@@ -215,7 +221,8 @@ func (c *Client) takeCanceled(body []any) {
 		return
 	}
 	for tag, call := range c.openInvocations {
-		if call.key.position.Sequence == sequence && !call.answering {
+		isCanceled := call.key.position.Sequence == sequence || call.promotesPrimary && sequence == levels.Init
+		if isCanceled && !call.answering {
 			c.discardInvocation(tag, call)
 		}
 	}
@@ -229,7 +236,8 @@ func (c *Client) takeCanceled(body []any) {
 //
 // It returns levels.ErrNoSuchInvocation if the invocation was canceled, if its time limit has
 // ended, or if the bus was restarted. After a restart of the bus the agent invokes the component
-// again.
+// again. Answer a canceled invocation too, when its work has ended: the agent otherwise
+// takes the program for hung.
 func (c *Client) Done(ctx context.Context, tag levels.Tag, failure error) error {
 	status := StatusDone
 	message := ""

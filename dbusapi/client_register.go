@@ -34,6 +34,8 @@ type Registration struct {
 	// CatchUp asks for the call even if the node has passed the level on its way to its present role. Set it on all registrations
 	// of a component, and register demote and shut first, then init, then the others. See CATCH-UP in org.cssc.Agent1(5).
 	CatchUp bool
+	// NoCatchUp refuses even the calls that make a master, which a late program gets by default.
+	NoCatchUp bool
 }
 
 // Invocation is one call of a registered component.
@@ -58,6 +60,10 @@ type Invocation struct {
 	Cookie uint64
 	// Info describes the node at the start of the run. Its term is a fencing token.
 	Info levels.Info
+	// Owed reports that this demote was due in an earlier process, which was killed. The call cannot change a checkpoint.
+	Owed bool
+
+	isOfPrimary bool
 }
 
 func (i *Invocation) key() registrationKey {
@@ -83,6 +89,8 @@ type registrationKey struct {
 type desiredRegistration struct {
 	registration Registration
 	handler      Handler
+	// primary is nil unless RegisterPrimary has made the registration.
+	primary *Primary
 	// link is the connection on which the agent has confirmed the registration, or nil.
 	link *clientLink
 	// owner is the unique name of that agent.
@@ -98,8 +106,17 @@ func (d *desiredRegistration) key() registrationKey {
 // agent it waits until ctx ends. The client keeps the registration over restarts of the agent and
 // of the bus.
 func (c *Client) Register(ctx context.Context, registration Registration, handler Handler) error {
-	r := &desiredRegistration{registration: registration, handler: handler}
+	return c.register(ctx, &desiredRegistration{registration: registration, handler: handler})
+}
+
+func (c *Client) register(ctx context.Context, r *desiredRegistration) error {
+	registration := &r.registration
 	c.mu.Lock()
+	if r.primary != nil && c.primaryOf(registration.Component) != nil {
+		c.mu.Unlock()
+
+		return fmt.Errorf("register %s: %w as a primary; use another component name", registration.Component, levels.ErrAlreadyRegistered)
+	}
 	if _, taken := c.registrations[r.key()]; taken {
 		c.mu.Unlock()
 
@@ -268,13 +285,18 @@ func (c *Client) ensureRegistered(ctx context.Context, link *clientLink, r *desi
 	if r.registration.OnFailure != levels.PolicyInherit {
 		options["on-failure"] = dbus.MakeVariant(r.registration.OnFailure.String())
 	}
-	if r.registration.CatchUp {
-		options["catch-up"] = dbus.MakeVariant(true)
+	if r.registration.CatchUp || r.registration.NoCatchUp {
+		options["catch-up"] = dbus.MakeVariant(!r.registration.NoCatchUp)
+	}
+	sequence := r.registration.Sequence.String()
+	if r.primary != nil {
+		sequence = levels.PrimaryWord
+		if r.primary.Unit != "" {
+			options["unit"] = dbus.MakeVariant(r.primary.Unit)
+		}
 	}
 	var path dbus.ObjectPath
-	err := link.manager(ctx, "RegisterCallback", []any{
-		r.registration.Component, r.registration.Sequence.String(), int32(r.registration.Level), options,
-	}, &path)
+	err := link.manager(ctx, "RegisterCallback", []any{r.registration.Component, sequence, int32(r.registration.Level), options}, &path)
 	if errors.Is(err, levels.ErrAlreadyRegistered) {
 		// An earlier attempt may have succeeded, with its reply lost.
 		registered, listErr := link.listed(ctx)
@@ -325,7 +347,7 @@ func (l *clientLink) listed(ctx context.Context) (map[registrationKey]dbus.Objec
 	}
 	registered := map[registrationKey]dbus.ObjectPath{}
 	for _, row := range rows {
-		sequence, err := levels.ParseRegistrationSequence(row.Sequence)
+		sequence, err := parseRegisteredSequence(row.Sequence)
 		if row.Client != l.name || err != nil {
 			continue
 		}
@@ -405,7 +427,7 @@ func (c *Client) resyncPending(ctx context.Context, link *clientLink, owner stri
 		if call, valid := newInvocation(row, row.entry); valid {
 			listed[call.Tag] = true
 			// The list marks each call as repeated, also a first one whose signal is still on its way.
-			if r := c.registrations[call.key()]; r != nil && r.owner == owner {
+			if r := c.registrationOf(&call); r != nil && r.owner == owner {
 				call.Resume = false
 			}
 			c.queueInvocation(link, call)

@@ -2,8 +2,8 @@
 // client for services and commands. See docs/levels.md for the rules, docs/internals/bus.md for the design
 // and org.cssc.Agent1(5) for the interface.
 //
-// A service calls [Connect] and [Client.Register]. Its [Handler] gets each invocation and answers with
-// [Client.Done]. A service that starts late sets [Registration.CatchUp]. A service that needs only the master
+// A service with a primary calls [Connect] and [Client.RegisterPrimary]. For other work at a level there is [Client.Register],
+// whose [Handler] gets each invocation and answers with [Client.Done]. A service that needs only the master
 // calls [Client.MasterReady] and [Client.Events]. The examples of this package are complete services;
 // docs/levels.md explains how to write one.
 //

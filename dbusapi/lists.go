@@ -65,9 +65,9 @@ func nodeRows(now *snapshot, _ *call) any {
 }
 
 func registrationRows(now *snapshot, _ *call) any {
-	return lists.Map(now.Registrations, func(r levels.Registration) registrationRow {
+	return lists.Map(now.RequestedRegistrations(), func(r levels.Registration) registrationRow {
 		return registrationRow{
-			uint64(r.ID), r.Component, r.Position.Sequence.String(), int32(r.Position.Level), string(r.Client), r.Unit,
+			uint64(r.ID), r.Component, r.SequenceWord(), int32(r.Position.Level), string(r.Client), r.Unit,
 			uint64(r.Timeout.Microseconds()), r.OnFailure.String(), RegistrationPath(r.ID),
 		}
 	})
@@ -94,9 +94,16 @@ func pendingRows(now *snapshot, c *call) any {
 		if open := &now.Pending[index]; open.Registration.Client == c.client() {
 			info := infoOf(open.Info, open.Registration.Cookie, true)
 			addPeer(info, open.Peer)
+			if open.Registration.IsPrimary {
+				info["primary"] = dbus.MakeVariant(true)
+			}
+			if open.IsOwed {
+				info["owed"] = dbus.MakeVariant(true)
+			}
 			rows = append(rows, invocationRow{
-				uint64(open.Tag), open.Registration.Component, RegistrationPath(open.Registration.ID),
-				open.Position.Sequence.String(), int32(open.Position.Level), flagsOf(open.Noboot, open.Failover, open.Initial, open.CatchUp), info,
+				uint64(open.Tag), open.Registration.Component, RegistrationPath(open.Registration.RequestedID()),
+				calledSequence(&open.Registration, open.Position),
+				int32(open.Position.Level), flagsOf(open.Noboot, open.Failover, open.Initial, open.CatchUp), info,
 			})
 		}
 	}

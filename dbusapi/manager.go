@@ -110,7 +110,7 @@ func (s *Server) prepareRegister(c *call) (preparedCall, error) {
 	registration.Client = c.client()
 
 	return preparedCall{
-		details: map[string]string{"component": registration.Component, "sequence": registration.Position.Sequence.String()},
+		details: map[string]string{"component": registration.Component, "sequence": registration.SequenceWord()},
 		run: func(ctx context.Context) ([]any, error) {
 			client := callerIdentity(ctx)
 			if client.awaitsSubscription {
@@ -120,7 +120,9 @@ func (s *Server) prepareRegister(c *call) (preparedCall, error) {
 			}
 			client.hasRegistered = true
 			client.awaitsSubscription = false
-			registration.Unit = callerUnit(ctx)
+			if err := s.setUnits(ctx, &registration); err != nil {
+				return nil, fmt.Errorf("register callback: %w", err)
+			}
 			registration.PID = client.pid
 			id, err := s.backend.Register(ctx, registration)
 

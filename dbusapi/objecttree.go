@@ -113,7 +113,7 @@ func (o *objectTree) object(path dbus.ObjectPath) (object, bool) {
 	case text+"/" == operationPrefix:
 		return container(now.Operations, func(o levels.OperationView) string { return fmt.Sprint(o.ID) }), true
 	case text+"/" == registrationPrefix:
-		return container(now.Registrations, func(r levels.Registration) string { return fmt.Sprint(r.ID) }), true
+		return container(now.RequestedRegistrations(), func(r levels.Registration) string { return fmt.Sprint(r.ID) }), true
 	default:
 		return now.dynamicObject(path)
 	}

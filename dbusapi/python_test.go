@@ -61,6 +61,8 @@ type pythonEnv struct {
 	t      *testing.T
 	bus    *testBus
 	server *runningServer
+	// answers has every Done since the command watch-answers.
+	answers <-chan machine.CallbackDone
 }
 
 func newPythonEnv(t *testing.T) *pythonEnv {
@@ -116,6 +118,21 @@ func (s *pythonEnv) runCommand(words []string) string {
 				s.t.Error(err)
 			}
 		}
+	case "primary": // primary SEQUENCE LEVEL TAG [owed]
+		sequence, _ := levels.ParseSequence(words[1])
+		level, _ := levels.ParseLevel(words[2])
+		tag, _ := strconv.Atoi(words[3])
+		invokePart(s.t, s.server, levels.Tag(tag), levels.Position{Sequence: sequence, Level: level}, len(words) > 4)
+	case "watch-answers":
+		s.answers = watchAnswers(s.server)
+	case "next-answer":
+		done := receive(s.t, "an answer", s.answers)
+
+		return fmt.Sprintf("%d %v %s", done.Tag, done.OK, done.Message)
+	case "catch-up-options":
+		r := agent.now().Registrations
+
+		return fmt.Sprint(r[len(r)-1].CatchUp, r[len(r)-1].NoCatchUp)
 	case "answer":
 		done := receive(s.t, "an answer", agent.done)
 

@@ -185,7 +185,7 @@ func registrationProperties() []property[levels.Registration] {
 	return []property[levels.Registration]{
 		{"Id", "t", "const", func(r *levels.Registration) any { return uint64(r.ID) }},
 		{"Component", "s", "const", func(r *levels.Registration) any { return r.Component }},
-		{"Sequence", "s", "const", func(r *levels.Registration) any { return r.Position.Sequence.String() }},
+		{"Sequence", "s", "const", func(r *levels.Registration) any { return r.SequenceWord() }},
 		{"Level", "i", "const", func(r *levels.Registration) any { return int32(r.Position.Level) }},
 		{"Client", "s", "const", func(r *levels.Registration) any { return string(r.Client) }},
 		{"Unit", "s", "const", func(r *levels.Registration) any { return r.Unit }},

@@ -103,9 +103,9 @@ func encodeCallback(invoke *machine.Invoke) (encodedMessage, error) {
 	w.field(dbus.FieldSignature, "g").signature(callbackSignature)
 	body := w.endHeader()
 	w.uint64(uint64(invoke.Tag))
-	w.text(string(RegistrationPath(r.ID)))
+	w.text(string(RegistrationPath(r.RequestedID())))
 	w.text(r.Component)
-	w.text(invoke.Position.Sequence.String())
+	w.text(calledSequence(r, invoke.Position))
 	w.uint32(uint32(int32(invoke.Position.Level)))
 	w.uint64(flagsOf(invoke.Noboot, invoke.Failover, invoke.Initial, invoke.CatchUp))
 	w.uint32(0)
@@ -124,6 +124,12 @@ func encodeCallback(invoke *machine.Invoke) (encodedMessage, error) {
 		w.entry("peer", "s").text(string(peer.Node))
 		w.entry("peer-address", "s").text(peer.Address)
 		w.entry("peer-event", "s").text(string(peer.Event))
+	}
+	if r.IsPrimary {
+		w.entry("primary", "b").uint32(1)
+	}
+	if invoke.IsOwed {
+		w.entry("owed", "b").uint32(1)
 	}
 	if invoke.Resume {
 		w.entry("resume", "b").uint32(1)

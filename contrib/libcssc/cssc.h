@@ -34,8 +34,11 @@ extern "C" {
 /** In a callback of CSSC_RECONNECT or CSSC_NODE_CHANGE: the state at the registration, and no change. */
 #define CSSC_FLAG_INITIAL 0x004U
 
-/** In a callback of cssc_register_catch_up(): the node had passed the level at the registration. */
+/** The node had passed the level at the registration. */
 #define CSSC_FLAG_CATCH_UP 0x008U
+
+/** In a callback of CSSC_DEMOTE: it was due in an earlier process, which was killed. It cannot change a checkpoint. */
+#define CSSC_FLAG_OWED 0x010U
 
 /** Status values of cssc_done(). */
 #define CSSC_STATUS_DONE 0
@@ -125,13 +128,16 @@ typedef void *cssc_call_tag_t;
 typedef struct {
     cssc_sequence_t sequence;
     int level;          /* 0 and up, or CSSC_LAST_LEVEL */
-    unsigned int flags; /* CSSC_FLAG_NOBOOT, CSSC_FLAG_FAILOVER, CSSC_FLAG_INITIAL, CSSC_FLAG_CATCH_UP */
+    unsigned int flags; /* CSSC_FLAG_NOBOOT, CSSC_FLAG_FAILOVER, CSSC_FLAG_INITIAL, CSSC_FLAG_CATCH_UP, CSSC_FLAG_OWED */
     void *client_data;
     const cssc_node_info_t *node_info; /* this node at the start of the run */
 } cssc_callparam_t;
 
 /** A callback. It starts the work, and cssc_done() reports the end. */
 typedef void (*cssc_callback_t)(const cssc_callparam_t *call_args, cssc_call_tag_t call_tag);
+
+/** Promotes or demotes a primary. Returns NULL when the work is done, or else the reason, which the library copies. */
+typedef const char *(*cssc_primary_func_t)(const cssc_callparam_t *call_args);
 
 /** What has happened to another node. */
 typedef enum {
@@ -223,8 +229,11 @@ typedef enum {
 typedef void (*cssc_checkpoint_func_t)(const char *component_name, void *client_data);
 
 /* Levels. */
+cssc_error_t cssc_register_primary(const char *component_name, int level, cssc_primary_func_t promote, cssc_primary_func_t demote,
+                                   void *client_data);
 cssc_error_t cssc_register(const cssc_regparam_t *reg_args);
 cssc_error_t cssc_register_catch_up(const cssc_regparam_t *reg_args);
+cssc_error_t cssc_register_no_catch_up(const cssc_regparam_t *reg_args);
 cssc_error_t cssc_unregister(const char *component_name, cssc_sequence_t sequence, int level);
 cssc_error_t cssc_done(cssc_call_tag_t call_tag, int status);
 cssc_error_t cssc_fail(cssc_call_tag_t call_tag, const char *reason);

@@ -51,17 +51,26 @@ static bool call_back(struct cssc *c, uintptr_t handle)
     cssc_callparam_t args;
     cssc_node_info_t info;
     cssc_callback_t func;
+    cssc_primary_func_t primary_func;
+    cssc_call_tag_t tag = (cssc_call_tag_t)handle; /* NOLINT(performance-no-int-to-ptr) */
+    const char *failure;
 
     if (i == NULL || i->state != WAITING) {
         return false;
     }
     i->state = DELIVERED;
     func = i->func;
+    primary_func = i->primary_func;
     info = i->info;
     args = (cssc_callparam_t){
         .sequence = i->sequence, .level = i->level, .flags = i->flags, .client_data = i->client_data, .node_info = &info};
     context_unlock();
-    func(&args, (cssc_call_tag_t)handle); /* NOLINT(performance-no-int-to-ptr) */
+    if (primary_func == NULL) {
+        func(&args, tag);
+    } else {
+        failure = primary_func(&args);
+        (void)(failure == NULL ? cssc_done(tag, CSSC_STATUS_DONE) : cssc_fail(tag, failure));
+    }
     context_lock();
     return true;
 }

@@ -151,6 +151,23 @@ static cssc_error_t answer_send(struct cssc *c, struct invocation *i)
     return outcome.error;
 }
 
+/* Answers a void invocation once, which tells the agent that the program does not hang. */
+static void answer_void(struct cssc *c, uintptr_t handle)
+{
+    const size_t index = handle % VOID_CALLS_MAX;
+    sd_bus_message *m = NULL;
+
+    if (handle == 0 || c->void_calls[index].handle != handle || c->bus == NULL) {
+        return;
+    }
+    c->void_calls[index].handle = 0;
+    if (new_call(c, "Done", &m) >= 0 && sd_bus_message_append(m, "tis", c->void_calls[index].tag, CSSC_STATUS_ERROR, "canceled") >= 0 &&
+        sd_bus_message_set_expect_reply(m, 0) >= 0) {
+        (void)sd_bus_send(c->bus, m, NULL);
+    }
+    sd_bus_message_unref(m);
+}
+
 static cssc_error_t answer(cssc_call_tag_t call_tag, int status, const char *reason)
 {
     struct invocation *i;
@@ -161,6 +178,7 @@ static cssc_error_t answer(cssc_call_tag_t call_tag, int status, const char *rea
     if (error != CSSC_OK) {
         return error;
     }
+    answer_void(c, (uintptr_t)call_tag);
     i = invocation_find(c, (uintptr_t)call_tag);
     if (i == NULL && c->registrations == NULL) {
         return context_leave(c, set_error(CSSC_ENOENT, "done: this process has registered no callback"));

@@ -65,7 +65,10 @@ static unsigned int number_of(const char *const *words, unsigned int count, cons
 
 const char *sequence_word(cssc_sequence_t sequence) { return word_of(sequences, COUNT(sequences), (unsigned int)sequence); }
 
-cssc_sequence_t sequence_of(const char *word) { return (cssc_sequence_t)number_of(sequences, COUNT(sequences), word); }
+cssc_sequence_t sequence_of(const char *word)
+{
+    return strcmp(word, PRIMARY) == 0 ? CSSC_PROMOTE : (cssc_sequence_t)number_of(sequences, COUNT(sequences), word);
+}
 
 const char *policy_word(cssc_policy_t policy) { return word_of(policies, COUNT(policies), (unsigned int)policy); }
 

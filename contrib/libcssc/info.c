@@ -34,12 +34,12 @@ static void take_text(cssc_node_info_t *info, cssc_peer_t *peer, const char *key
 }
 
 /* Reads an a{sv}: the info of an invocation, with lower-case keys, or the properties of the
-   Manager, which begin with a capital. */
-int info_read(sd_bus_message *m, cssc_node_info_t *info, cssc_peer_t *peer)
+   Manager, which begin with a capital. It adds its booleans to the flags. */
+int info_read(sd_bus_message *m, cssc_node_info_t *info, cssc_peer_t *peer, uint64_t *flags)
 {
     const char *key, *contents, *text;
     uint64_t number;
-    int r;
+    int r, is_set;
 
     memset(info, 0, sizeof *info);
     memset(peer, 0, sizeof *peer);
@@ -58,6 +58,12 @@ int info_read(sd_bus_message *m, cssc_node_info_t *info, cssc_peer_t *peer)
             r = sd_bus_message_read(m, "v", "t", &number);
             if (r >= 0 && strcasecmp(key, "term") == 0) {
                 info->term = number;
+            }
+        } else if (r >= 0 && strcmp(contents, "b") == 0) {
+            r = sd_bus_message_read(m, "v", "b", &is_set);
+            if (r >= 0 && is_set) {
+                *flags |= strcmp(key, "owed") == 0 ? CSSC_FLAG_OWED : 0;
+                *flags |= strcmp(key, PRIMARY) == 0 ? FLAG_PRIMARY : 0;
             }
         } else if (r >= 0) {
             r = sd_bus_message_skip(m, "v");
@@ -143,7 +149,7 @@ PUBLIC cssc_error_t cssc_node_info(cssc_node_info_t *info_out)
     }
     error = properties(c, &reply).error;
     if (error == CSSC_OK) {
-        if (info_read(reply, &info, &unused) >= 0) {
+        if (info_read(reply, &info, &unused, &(uint64_t){0}) >= 0) {
             *info_out = info;
         } else {
             error = set_error(CSSC_ENOTSUP, "node info: the agent answers in another way: is it of another version?");

@@ -44,6 +44,7 @@
 
 #define MESSAGE_MAX 1024    /* bytes of a reason; the interface's limit */
 #define CLOSED_TAGS_MAX 1024 /* newest answered or void tags, which are not delivered again */
+#define VOID_CALLS_MAX 64   /* newest void invocations whose late answer reaches the agent */
 #define EVENTS_MAX 256      /* events that one cssc_dispatch() handles */
 #define PATH_SIZE 64        /* size of the path of a registration */
 
@@ -52,6 +53,17 @@
 #define REPLY_LIMIT 25000000U /* microseconds that a call waits for its reply */
 #define DONE_LIMIT 5000000U   /* the same for an answer, which is repeated anyway */
 #define WAIT_DEFAULT 10000    /* milliseconds to wait for an absent agent */
+
+#define PRIMARY "primary"         /* takes the place of the sequence in the registration of a primary */
+#define FLAG_PRIMARY (1ULL << 63) /* info_read() marks a call of a primary with it */
+
+enum catch_up { CATCH_UP_DEFAULT, CATCH_UP_ALL, CATCH_UP_NONE };
+
+/* What a registration has besides its cssc_regparam_t. */
+struct extras {
+    enum catch_up catch_up;
+    cssc_primary_func_t promote, demote; /* NULL unless it is a primary, whose sequence is CSSC_PROMOTE */
+};
 
 /* A requested registration. */
 struct registration {
@@ -64,7 +76,7 @@ struct registration {
     void *client_data;
     uint64_t timeout_usec;
     cssc_policy_t on_failure;
-    bool catch_up;
+    struct extras extras;
     bool busy;         /* a thread registers or unregisters it */
     bool acknowledged; /* by the agent, on this connection */
     bool expected;     /* acknowledged before the list was requested, so the list must have it */
@@ -89,6 +101,7 @@ struct invocation {
     enum invocation_state state;
     char *component;
     cssc_callback_t func;
+    cssc_primary_func_t primary_func; /* is called instead of func, unless it is NULL */
     void *client_data;
     cssc_sequence_t sequence;
     int level;
@@ -168,6 +181,10 @@ struct cssc {
     uintptr_t next_handle;
     uint64_t closed_tags[CLOSED_TAGS_MAX];
     size_t closed_tags_next;
+    struct {
+        uintptr_t handle;
+        uint64_t tag;
+    } void_calls[VOID_CALLS_MAX]; /* indexed by the remainder of the handle */
 };
 
 /* The result of a call. */
@@ -236,6 +253,7 @@ cssc_error_t retry_until_done(struct cssc *c, struct outcome (*attempt)(struct c
 
 /* register.c */
 struct registration *registration_find(struct cssc *c, const char *component, cssc_sequence_t sequence, int level);
+struct registration *primary_find(struct cssc *c, const char *component);
 int registration_message(struct cssc *c, const struct registration *r, sd_bus_message **out);
 void registration_acknowledge(struct registration *r, const char *path);
 void registrations_reset(struct cssc *c);
@@ -278,7 +296,7 @@ int operations_sync(struct cssc *c, sd_bus_message *reply);
 void operations_free(struct cssc *c);
 
 /* info.c */
-int info_read(sd_bus_message *m, cssc_node_info_t *info, cssc_peer_t *peer);
+int info_read(sd_bus_message *m, cssc_node_info_t *info, cssc_peer_t *peer, uint64_t *flags);
 void copy_name(char out[CSSC_NAME_SIZE], const char *name);
 
 /* enums.c: NULL and 0 for what has no word */

@@ -72,6 +72,22 @@ static bool closed_tag_known(const struct cssc *c, uint64_t tag)
     return false;
 }
 
+/* Ends an invocation that the agent no longer waits for. An older list may still contain it, and the program may still answer it. */
+static void invocation_void(struct cssc *c, struct invocation *i)
+{
+    c->void_calls[i->handle % VOID_CALLS_MAX].handle = i->handle;
+    c->void_calls[i->handle % VOID_CALLS_MAX].tag = i->tag;
+    closed_tag_add(c, i->tag);
+    invocation_remove(c, i);
+}
+
+static bool belongs_to(const struct invocation *i, const struct registration *r)
+{
+    bool is_same = i->primary_func != NULL ? r->extras.promote != NULL : i->sequence == r->sequence && i->level == r->level;
+
+    return is_same && strcmp(i->component, r->component) == 0;
+}
+
 /* Voids an older invocation of the same registration. */
 static void replace_older(struct cssc *c, const struct registration *r)
 {
@@ -79,9 +95,8 @@ static void replace_older(struct cssc *c, const struct registration *r)
 
     for (i = c->invocations; i != NULL; i = next) {
         next = i->next;
-        if (i->state != ANSWERED && i->sequence == r->sequence && i->level == r->level && strcmp(i->component, r->component) == 0) {
-            closed_tag_add(c, i->tag);
-            invocation_remove(c, i);
+        if (i->state != ANSWERED && belongs_to(i, r)) {
+            invocation_void(c, i);
         }
     }
 }
@@ -114,11 +129,14 @@ static struct invocation *invocation_new(struct cssc *c, const struct announced 
     }
     i->tag = a->tag;
     i->owner = c->owner_number;
-    i->func = r != NULL ? r->func : NULL;
-    i->client_data = r != NULL ? r->client_data : NULL;
+    if (r != NULL) {
+        i->func = r->func;
+        i->primary_func = a->sequence == CSSC_PROMOTE ? r->extras.promote : r->extras.demote;
+        i->client_data = r->client_data;
+    }
     i->sequence = a->sequence;
     i->level = a->level;
-    i->flags = (unsigned int)(a->flags & (CSSC_FLAG_NOBOOT | CSSC_FLAG_FAILOVER | CSSC_FLAG_INITIAL | CSSC_FLAG_CATCH_UP));
+    i->flags = (unsigned int)(a->flags & (CSSC_FLAG_NOBOOT | CSSC_FLAG_FAILOVER | CSSC_FLAG_INITIAL | CSSC_FLAG_CATCH_UP | CSSC_FLAG_OWED));
     i->info = a->info;
     i->peer = a->peer;
     return i;
@@ -127,7 +145,8 @@ static struct invocation *invocation_new(struct cssc *c, const struct announced 
 /* Queues an invocation, once for each tag. */
 static int take(struct cssc *c, const struct announced *a)
 {
-    struct registration *r = registration_find(c, a->component, a->sequence, a->level);
+    struct registration *r =
+        (a->flags & FLAG_PRIMARY) != 0 ? primary_find(c, a->component) : registration_find(c, a->component, a->sequence, a->level);
     struct invocation *i = find_tag(c, a->tag);
 
     if (i != NULL) {
@@ -163,7 +182,7 @@ void on_callback(struct cssc *c, sd_bus_message *m)
     const char *registration, *sequence;
 
     if (sd_bus_message_read(m, "tossit", &a.tag, &registration, &a.component, &sequence, &a.level, &a.flags) <= 0 ||
-        info_read(m, &a.info, &a.peer) < 0) {
+        info_read(m, &a.info, &a.peer, &a.flags) < 0) {
         return;
     }
     a.sequence = sequence_of(sequence);
@@ -190,9 +209,9 @@ void on_canceled(struct cssc *c, sd_bus_message *m)
     }
     for (i = c->invocations; i != NULL; i = next) {
         next = i->next;
-        if (i->sequence == sequence) {
-            closed_tag_add(c, i->tag); /* an older list may still contain it */
-            invocation_remove(c, i);
+        /* The promote of a primary may belong to init. */
+        if (i->sequence == sequence || (i->primary_func != NULL && i->sequence == CSSC_PROMOTE && sequence == CSSC_INIT)) {
+            invocation_void(c, i);
         }
     }
     if (c->notify != NULL) {
@@ -224,7 +243,7 @@ int on_pending(struct cssc *c, sd_bus_message *reply)
     while (r >= 0 && (r = sd_bus_message_enter_container(reply, 'r', "tsosita{sv}")) > 0) {
         r = sd_bus_message_read(reply, "tsosit", &a.tag, &a.component, &registration, &sequence, &a.level, &a.flags);
         if (r >= 0) {
-            r = info_read(reply, &a.info, &a.peer);
+            r = info_read(reply, &a.info, &a.peer, &a.flags);
         }
         if (r >= 0) {
             r = sd_bus_message_exit_container(reply);
@@ -246,7 +265,7 @@ void invocations_cancel(struct cssc *c, const struct registration *r)
     struct invocation *i;
 
     for (i = c->invocations; i != NULL; i = i->next) {
-        if (i->state == WAITING && i->sequence == r->sequence && i->level == r->level && strcmp(i->component, r->component) == 0) {
+        if (i->state == WAITING && belongs_to(i, r)) {
             answer_unregistered(i);
         }
     }

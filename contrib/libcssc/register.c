@@ -19,6 +19,18 @@ struct registration *registration_find(struct cssc *c, const char *component, cs
     return NULL;
 }
 
+struct registration *primary_find(struct cssc *c, const char *component)
+{
+    struct registration *r;
+
+    for (r = c->registrations; r != NULL; r = r->next) {
+        if (r->extras.promote != NULL && strcmp(r->component, component) == 0) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
 static void release_slot(struct cssc *c, struct registration *r)
 {
     if (r->slot != NULL) {
@@ -82,7 +94,7 @@ int registration_message(struct cssc *c, const struct registration *r, sd_bus_me
 
     e = new_call(c, "RegisterCallback", out);
     if (e >= 0) {
-        e = sd_bus_message_append(*out, "ssi", r->component, sequence_word(r->sequence), r->level);
+        e = sd_bus_message_append(*out, "ssi", r->component, r->extras.promote != NULL ? PRIMARY : sequence_word(r->sequence), r->level);
     }
     if (e >= 0) {
         e = sd_bus_message_open_container(*out, 'a', "{sv}");
@@ -93,8 +105,8 @@ int registration_message(struct cssc *c, const struct registration *r, sd_bus_me
     if (e >= 0 && r->on_failure != CSSC_POLICY_CONFIGURED) {
         e = sd_bus_message_append(*out, "{sv}", "on-failure", "s", policy_word(r->on_failure));
     }
-    if (e >= 0 && r->catch_up) {
-        e = sd_bus_message_append(*out, "{sv}", "catch-up", "b", 1);
+    if (e >= 0 && r->extras.catch_up != CATCH_UP_DEFAULT) {
+        e = sd_bus_message_append(*out, "{sv}", "catch-up", "b", r->extras.catch_up == CATCH_UP_ALL);
     }
     if (e >= 0) {
         e = sd_bus_message_close_container(*out);
@@ -181,7 +193,7 @@ struct outcome attempt_register(struct cssc *c, void *subject)
     return outcome;
 }
 
-static cssc_error_t check(const cssc_regparam_t *args)
+static cssc_error_t check(const cssc_regparam_t *args, struct extras extras)
 {
     set_error_text("");
     if (args == NULL) {
@@ -190,7 +202,7 @@ static cssc_error_t check(const cssc_regparam_t *args)
     if (args->component_name == NULL || *args->component_name == '\0') {
         return set_error(CSSC_EINVAL, "register: no component name");
     }
-    if (args->callback_func == NULL) {
+    if (args->callback_func == NULL && (extras.promote == NULL || extras.demote == NULL)) {
         return set_error(CSSC_EINVAL, "register %s: no function to call", args->component_name);
     }
     if (sequence_word(args->sequence) == NULL) {
@@ -233,14 +245,14 @@ static struct registration *registration_add(struct cssc *c, const cssc_regparam
     return r;
 }
 
-static cssc_error_t register_callback(const cssc_regparam_t *reg_args, bool catch_up)
+static cssc_error_t register_callback(const cssc_regparam_t *reg_args, struct extras extras)
 {
     struct registration *r;
     uint64_t generation;
     struct cssc *c;
     cssc_error_t error;
 
-    error = check(reg_args);
+    error = check(reg_args, extras);
     if (error == CSSC_OK) {
         error = context_enter(&c);
     }
@@ -250,11 +262,14 @@ static cssc_error_t register_callback(const cssc_regparam_t *reg_args, bool catc
     if (registration_find(c, reg_args->component_name, reg_args->sequence, reg_args->level) != NULL) {
         return context_leave(c, set_error(CSSC_EALREADY, "register %s: this process has registered it at that level already", reg_args->component_name));
     }
+    if (extras.promote != NULL && primary_find(c, reg_args->component_name) != NULL) {
+        return context_leave(c, set_error(CSSC_EALREADY, "register %s: this process has registered it as a primary already", reg_args->component_name));
+    }
     r = registration_add(c, reg_args);
     if (r == NULL) {
         return context_leave(c, set_error(CSSC_ENOTSUP, "register %s: out of memory", reg_args->component_name));
     }
-    r->catch_up = catch_up;
+    r->extras = extras;
     generation = c->generation;
     error = retry_until_done(c, attempt_register, r);
     if (c->generation != generation) {
@@ -269,9 +284,25 @@ static cssc_error_t register_callback(const cssc_regparam_t *reg_args, bool catc
     return context_leave(c, error);
 }
 
-PUBLIC cssc_error_t cssc_register(const cssc_regparam_t *reg_args) { return register_callback(reg_args, false); }
+PUBLIC cssc_error_t cssc_register(const cssc_regparam_t *reg_args) { return register_callback(reg_args, (struct extras){0}); }
 
-PUBLIC cssc_error_t cssc_register_catch_up(const cssc_regparam_t *reg_args) { return register_callback(reg_args, true); }
+PUBLIC cssc_error_t cssc_register_catch_up(const cssc_regparam_t *reg_args)
+{
+    return register_callback(reg_args, (struct extras){.catch_up = CATCH_UP_ALL});
+}
+
+PUBLIC cssc_error_t cssc_register_no_catch_up(const cssc_regparam_t *reg_args)
+{
+    return register_callback(reg_args, (struct extras){.catch_up = CATCH_UP_NONE});
+}
+
+PUBLIC cssc_error_t cssc_register_primary(const char *component_name, int level, cssc_primary_func_t promote, cssc_primary_func_t demote,
+                                          void *client_data)
+{
+    const cssc_regparam_t args = {.component_name = component_name, .sequence = CSSC_PROMOTE, .level = level, .client_data = client_data};
+
+    return register_callback(&args, (struct extras){.promote = promote, .demote = demote});
+}
 
 /* One attempt to unregister. */
 static struct outcome attempt_unregister(struct cssc *c, void *subject)

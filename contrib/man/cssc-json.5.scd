@@ -86,6 +86,11 @@ registrations[].cookie                         number, optional
 registrations[].timeout                        duration, optional
 registrations[].on_failure                     string, optional
 registrations[].catch_up                       boolean, optional
+registrations[].no_catch_up                    boolean, optional
+registrations[].primary                        boolean, optional
+registrations[].part_of                        number, optional
+registrations[].caller                         string, optional
+registrations[].ends_with_unit                 boolean, optional
 registrations[].pid                            number, optional
 members[]                                      object
 members[].unit                                 string
@@ -119,6 +124,7 @@ pending[].noboot                               boolean
 pending[].failover                             boolean, optional
 pending[].initial                              boolean, optional
 pending[].catch_up                             boolean, optional
+pending[].owed                                 boolean, optional
 pending[].peer                                 object, optional
 pending[].peer.node                            string
 pending[].peer.address                         string

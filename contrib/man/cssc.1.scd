@@ -823,15 +823,24 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Make this node's agent load its configuration files and its keyring, as *systemctl reload cssc-agent* does. If a file is invalid, the
 	previous configuration stays active. If the keys have changed, the agent restarts; services keep running.
 
-*cssc run-callback* *--component* _NAME_ *--init* _LEVEL_ ... -- _COMMAND_ [_ARGUMENT_ ...]
+*cssc run-callback* {*--primary* _LEVEL_ *--unit* _UNIT_ | *--component* _NAME_ *--init* _LEVEL_ ...} -- _COMMAND_ [_ARGUMENT_ ...]
 	Register callbacks and run _COMMAND_ for each invocation, across restarts of the agent and the bus. Any exit status but 0 means failed,
 	with the last line on standard error as the reason. Run it as a service with *Type=notify*.
 
 	With *--demote*, cssc kills that service if the master's lease ends before the command has succeeded. This ends only what runs in the unit
-	of *run-callback*. A server that the command controls in another unit stays primary; see *cssc-safety*(7).
+	of *run-callback*. For a server in another unit, use *--primary*; see *cssc-safety*(7).
+
+	*--primary* _LEVEL_
+		Run the command with *CSSC_ACTION*=promote at this level when the node becomes master, or already is, and with
+		*CSSC_ACTION*=demote at the mirror level when it ceases to be. It needs *--unit*, and takes no other level.
+
+	*--unit* _UNIT_
+		The service that serves, which must start as a standby. cssc ends it if the demote does not succeed in time. After each start of
+		the unit, the master promotes it again as soon as it is active. A demote that fails while the unit is not running counts as done.
+		Only root may name another unit than that of *run-callback*.
 
 	*--component* _NAME_
-		Register under this name.
+		Register under this name. With *--primary*, the default is the name of the unit without _.service_.
 
 	*--init*, *--shut*, *--promote*, *--demote*, *--disqualify*, *--qualify* _LEVEL_
 		Run the command at this level of the sequence. Can be repeated.
@@ -841,7 +850,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 	*--catch-up*
 		After a late start or a restart, run the command for the levels that the node has passed on its way to its present role. If the
-		command fails, a master fails over. See *CATCH-UP* in *org.cssc.Agent1*(5).
+		command fails, a master fails over. By default, only the calls that make a master are repeated; *--catch-up*=false refuses
+		those too. See *CATCH-UP* in *org.cssc.Agent1*(5).
 
 	*--cookie* _NUMBER_
 		A number for the command.
@@ -862,6 +872,12 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		When all callbacks are registered, also write a line to this file descriptor and close it.
 
 	The command must tolerate a second call for the same term, sequence and level. Its environment contains:
+
+	*CSSC_ACTION*
+		With *--primary*: _promote_ or _demote_. Otherwise empty.
+
+	*CSSC_OWED*
+		_1_ if a kill has cut this demote short, and it now runs again. The command then cannot change a checkpoint. Otherwise empty.
 
 	*CSSC_COMPONENT*, *CSSC_SEQUENCE*, *CSSC_LEVEL*
 		The component, the sequence or notification, and the level: a number or _last_.

@@ -62,7 +62,7 @@ A component may be registered at many levels, once at each. The registration sur
 *cssc_dispatch*(3) calls the function, with the sequence, the level and the client data of the registration, and with
 
 _flags_
-	*CSSC_FLAG_NOBOOT*, *CSSC_FLAG_FAILOVER*, *CSSC_FLAG_INITIAL* and *CSSC_FLAG_CATCH_UP*, as in the signal Callback of *org.cssc.Agent1*(5).
+	*CSSC_FLAG_NOBOOT*, *CSSC_FLAG_FAILOVER*, *CSSC_FLAG_INITIAL* and *CSSC_FLAG_CATCH_UP*, as in the signal Callback of *org.cssc.Agent1*(5), and *CSSC_FLAG_OWED* for its info _owed_.
 
 _node_info_
 	This node as of the start of the run: see *cssc_node_info*(3). It is valid until the function returns, and may be copied.
@@ -94,7 +94,7 @@ An invocation becomes void when its sequence is canceled (*cssc_notify_registrat
 
 # NOTES
 
-A program is not called for levels that the node has already passed, unless it uses *cssc_register_catch_up*(3).
+Of the levels that the node has already passed, a program gets only the calls that make a master. *cssc_register_catch_up*(3) asks for all, and *cssc_register_no_catch_up*(3) for none. A primary needs only *cssc_register_primary*(3).
 
 # SEE ALSO
 

@@ -17,7 +17,7 @@ cc $(pkg-config --cflags libcssc) … $(pkg-config --libs libcssc)
 With this library, a service registers callbacks for levels of sequences, through *org.cssc.Agent1*(5).
 
 [[ callbacks
-:< *cssc_register*(3), *cssc_register_catch_up*(3), *cssc_unregister*(3), *cssc_done*(3), *cssc_fail*(3), *cssc_call_peer*(3), *cssc_notify_registration*(3)
+:< *cssc_register_primary*(3), *cssc_register*(3), *cssc_register_catch_up*(3), *cssc_register_no_catch_up*(3), *cssc_unregister*(3), *cssc_done*(3), *cssc_fail*(3), *cssc_call_peer*(3), *cssc_notify_registration*(3)
 |  event loop
 :  *cssc_fd*(3), *cssc_dispatch*(3), *cssc_set_wait*(3), *cssc_close*(3)
 |  health and replication

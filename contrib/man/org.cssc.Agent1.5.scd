@@ -41,6 +41,17 @@ The work of a canceled invocation must have ended before the component answers i
 
 A component that registers late is not called for levels that have passed; it must read Role, Term, Ready and Sequence. A vice that stays vice under a new master runs no sequence; its services can register for _master-change_ or _reconnect_.
 
+# PRIMARIES
+
+A registration with the sequence _primary_ and a level of promote asks for all calls of a primary:
+
+- _promote_ at that level of init or promote, when the node becomes master. A program that registers on a master gets one such call, with flag 8.
+- _demote_ at the mirror level, when the node ceases to be master.
+
+Both name the object of that registration, and have the info primary. A call for promote is void when init or promote is canceled. The registration occupies those three levels of its component, and *UnregisterCallback* ends all of them.
+
+The option unit names the service that serves, if that is not the caller's. Only root may name another unit than its own. cssc ends both units if the demote does not succeed. When the named unit has restarted, unregister and register again to have it promoted.
+
 # CATCH-UP
 
 A program that starts late, or restarts, has missed the levels that gave the node its role. With the option _catch-up_, it gets those calls 0.2 s after its last registration, one level at a time and in ascending order:
@@ -80,13 +91,13 @@ The node and its agent, on the object /org/cssc/Agent1.
 ## Methods
 
 *RegisterCallback(s component, s sequence, i level, a{sv} options, out o registration)*
-	Registers for the Callback signal at one level of one sequence. Sequence is init, shut, promote, demote, disqualify or qualify, or a name under *NOTIFICATIONS*; level is 0 to N, or -1 for last. Options: cookie (t) is passed back in every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence, retry) override the configuration; catch-up (b) asks for a level that the node has passed, see *CATCH-UP*. The signal may arrive before the reply.
+	Registers for the Callback signal at one level of one sequence. Sequence is init, shut, promote, demote, disqualify, qualify, _primary_ (see *PRIMARIES*), or a name under *NOTIFICATIONS*; level is 0 to N, or -1 for last. Options: cookie (t) is passed back in every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence, retry) override the configuration; catch-up (b) asks for a level that the node has passed, or if false refuses even the calls that make a master, see *CATCH-UP*; unit (s) is for a primary. The signal may arrive before the reply.
 
 *UnregisterCallback(o registration)*
 	Removes one registration of the calling connection.
 
 *Done(t tag, i status, s message)*
-	Answers an invocation of the calling connection, once. Status 0 means success, and -1 a failure that message explains in one line.
+	Answers an invocation of the calling connection, once. Status 0 means success, and -1 a failure that message explains in one line. Answer a canceled invocation too, when its work has ended. That fails with NoSuchInvocation, but shows that the program does not hang.
 
 *ReportHealth(s component, b healthy, s reason)*
 	Reports that a component of the calling connection is unhealthy, or healthy again. An unhealthy one that is registered for promote or demote counts as a failed unit of the node's role; any other one also makes the node not ready. The report ends with the component's registrations.
@@ -254,7 +265,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 ## Signals
 
 *Callback(t tag, o registration, s component, s sequence, i level, t flags, a{sv} info)*
-	Invokes one registration, which has at most one unanswered invocation. Flag 1 is noboot: no reboot follows the shutdown. Flag 2 is failover: in a call for master-change, reconnect or the promote of a master, the former master did not hand over. Flag 4 is initial: a call for reconnect or node-change describes the state at the registration. Flag 8 is catch-up: the node had passed the level at the registration. Info: cookie (t); node, cluster, state, role, master, vice (s) and the fencing token term (t), as of the start of the run; resume (b) if a restarted agent resends the tag; for node-change, peer, peer-address and peer-event (s).
+	Invokes one registration, which has at most one unanswered invocation. Flag 1 is noboot: no reboot follows the shutdown. Flag 2 is failover: in a call for master-change, reconnect or the promote of a master, the former master did not hand over. Flag 4 is initial: a call for reconnect or node-change describes the state at the registration. Flag 8 is catch-up: the node had passed the level at the registration. Info: cookie (t); node, cluster, state, role, master, vice (s) and the fencing token term (t), as of the start of the run; resume (b) if a restarted agent resends the tag; primary (b) for a primary; owed (b) for a demote that a kill has cut short, during which SetCheckpoint is refused for that connection, its unit and its component; for node-change, peer, peer-address and peer-event (s).
 
 *SequenceCanceled(s sequence, i last\_level, a{sv} info)*
 	A sequence was canceled; sent to each subscribed connection. Its open invocations are canceled. Last\_level is the level at which callbacks were last invoked. For reconnect, only connections with an open call get it.

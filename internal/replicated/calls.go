@@ -98,7 +98,10 @@ type callback struct {
 
 func (a *Agent) register(ctx context.Context, callbacks []callback) error {
 	for _, r := range callbacks {
-		registration := dbusapi.Registration{Component: a.service.Component, Sequence: r.sequence, Level: r.level, Timeout: callbackTimeout}
+		registration := dbusapi.Registration{
+			Component: a.service.Component, Sequence: r.sequence, Level: r.level, Timeout: callbackTimeout,
+			NoCatchUp: true, // an adapter that restarts reads its role from the status
+		}
 		err := a.client.Register(ctx, registration, func(_ context.Context, invocation dbusapi.Invocation) { a.handle(ctx, r.call, invocation) })
 		if err != nil {
 			return fmt.Errorf("register for %v level %v: %w", r.sequence, r.level, err)

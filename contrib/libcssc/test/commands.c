@@ -27,7 +27,19 @@ static enum manner *manner_of(const char *word)
     return &manners[0];
 }
 
-/* register|catch-up COMPONENT SEQUENCE LEVEL MANNER [TIMEOUT-USEC] */
+static const char *on_promote(const cssc_callparam_t *args)
+{
+    say("promote %d flags=%u", args->level, args->flags);
+    return NULL;
+}
+
+static const char *on_demote(const cssc_callparam_t *args)
+{
+    say("demote %d flags=%u", args->level, args->flags);
+    return args->client_data;
+}
+
+/* register|catch-up|no-catch-up COMPONENT SEQUENCE LEVEL MANNER [TIMEOUT-USEC] */
 static void do_register(char **argv)
 {
     cssc_regparam_t args;
@@ -40,6 +52,10 @@ static void do_register(char **argv)
     args.client_data = manner_of(argv[4]);
     args.timeout_usec = argv[5] != NULL ? strtoull(argv[5], NULL, 10) : 0;
     args.on_failure = argv[5] != NULL && argv[6] != NULL ? (cssc_policy_t)atoi(argv[6]) : CSSC_POLICY_CONFIGURED;
+    if (strcmp(argv[0], "no-catch-up") == 0) {
+        say_result(argv[0], cssc_register_no_catch_up(&args));
+        return;
+    }
     say_result(argv[0], strcmp(argv[0], "catch-up") == 0 ? cssc_register_catch_up(&args) : cssc_register(&args));
 }
 
@@ -303,8 +319,12 @@ bool obey(char *line)
     for (count = 0; count < 9 && next != NULL; count++) {
         argv[count] = strsep(&next, " ");
     }
-    if (strcmp(argv[0], "register") == 0 || strcmp(argv[0], "catch-up") == 0) {
+    if (strcmp(argv[0], "register") == 0 || strstr(argv[0], "catch-up") != NULL) {
         do_register(argv);
+    } else if (strcmp(argv[0], "primary") == 0) {
+        static char reason[] = "still busy";
+
+        say_result("primary", cssc_register_primary(argv[1], atoi(argv[2]), on_promote, on_demote, reason));
     } else if (strcmp(argv[0], "unregister") == 0) {
         say_result("unregister", cssc_unregister(argv[1], sequence_number(argv[2]), atoi(argv[3])));
     } else if (strcmp(argv[0], "done") == 0) {

@@ -4,25 +4,20 @@
     import signal
     import cssc
 
-    def open_doors(call: cssc.Invocation) -> None:
-        if call.info.role == cssc.Role.MASTER:
-            ...                                  # an exception reports a failure
+    def promote(call: cssc.Invocation) -> None:
+        ...                                      # an exception reports a failure
 
-    def close_doors(call: cssc.Invocation) -> None:
+    def demote(call: cssc.Invocation) -> None:
         ...
 
-    signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
     with cssc.Client() as client:
-        client.register("porter", cssc.Sequence.DEMOTE, 0, close_doors, catch_up=True)
-        client.register("porter", cssc.Sequence.INIT, 3, open_doors, catch_up=True)
-        client.register("porter", cssc.Sequence.PROMOTE, cssc.LAST, open_doors, catch_up=True)
+        client.register_primary("shop", 3, promote, demote)
         cssc.notify("READY=1")
-        signal.sigwait({signal.SIGTERM})
+        signal.pause()
 
 A callback must return when its work is done, not when it has started. It may be called twice for one level of one
-term. Send the term with each message as a fencing token. With catch_up, a late service gets the calls it has missed. See
-contrib/examples/porter for a complete service, docs/levels.md for a tutorial, and org.cssc.Agent1(5) for the D-Bus
-interface.
+term. Send the term with each message as a fencing token. See contrib/examples/primary for a complete service,
+docs/levels.md for a tutorial, and org.cssc.Agent1(5) for the D-Bus interface.
 
 Needs python3-dbus and python3-gi of the distribution, and Python 3.11 or later. Logs to the logger "cssc". Times are
 in seconds.

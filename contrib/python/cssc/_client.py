@@ -19,7 +19,7 @@ from ._deliver import Deliveries
 from ._dispatcher import log
 from ._errors import TRANSIENT, Closed, Error, NoBus, Timeout
 from ._state import Callback, DesiredRegistration, HealthReport, Key, Subscription, message_of, options_of
-from ._types import Checkpoint, Event, Policy, Replica, Sequence
+from ._types import Checkpoint, Event, Invocation, Policy, Replica, Sequence
 
 # Limit in seconds for connecting, for registering, and for the end of a callback.
 DEFAULT_WAIT = 30.0
@@ -42,7 +42,7 @@ class Client:
 
     *Not guaranteed.* A callback may be called again for the same level of the same term, with another tag: after a
     restart of the bus, and when a failed level is retried. So it must be idempotent by (term, sequence, level). A
-    service that starts late is called for earlier levels only with ``catch_up``: see register().
+    service that starts late gets the calls that make a master, and others only with ``catch_up``: see register().
     """
 
     def __init__(self, *, address: str | None = None, glib: bool = False, group: str | None = None) -> None:
@@ -90,6 +90,30 @@ class Client:
 
     # ---- levels
 
+    def register_primary(
+        self,
+        component: str,
+        level: int,
+        promote: Callback,
+        demote: Callback,
+        *,
+        timeout: float | None = None,
+        on_failure: Policy | str | None = None,
+        wait: float = DEFAULT_WAIT,
+    ) -> None:
+        """Make this program primary on the master. It must start as a standby.
+
+        ``promote`` is called when the node becomes master, or already is, and ``demote`` when it ceases to be. Both must
+        be safe to run twice. A primary of a lower ``level`` is promoted earlier, and demoted later. A component has at
+        most one primary, which unregister() knows by PROMOTE and its level. All else is as in register().
+        """
+
+        def callback(call: Invocation) -> Any:
+            return promote(call) if call.sequence == Sequence.PROMOTE else demote(call)
+
+        key = self._key(component, Sequence.PROMOTE, level)
+        self._register(DesiredRegistration(key, callback, options_of(0, timeout, on_failure, None), is_primary=True), wait)
+
     def register(
         self,
         component: str,
@@ -100,7 +124,7 @@ class Client:
         cookie: int = 0,
         timeout: float | None = None,
         on_failure: Policy | str | None = None,
-        catch_up: bool = False,
+        catch_up: bool | None = None,
         wait: float = DEFAULT_WAIT,
     ) -> None:
         """Register for one level of one sequence (LAST for the last one).
@@ -111,8 +135,8 @@ class Client:
         component answers its next call, or a canceled promote could make it primary after its demote.
 
         ``catch_up`` asks for the call even if the node has passed the level on its way to its present role. Set it on all
-        registrations of a component, and register demote and shut first, then init, then the others. See CATCH-UP in
-        org.cssc.Agent1(5).
+        registrations of a component, and register demote and shut first, then init, then the others. By default, only the
+        calls that make a master are repeated; False refuses those too. See CATCH-UP in org.cssc.Agent1(5).
 
         ``cookie`` is part of every invocation. ``timeout``, in seconds, and ``on_failure`` override the
         configuration. The agent may call before this method returns.
@@ -122,7 +146,10 @@ class Client:
         then raises Timeout, and nothing is registered. With 0 it returns at once, and an error is only logged.
         """
         options = options_of(cookie, timeout, on_failure, catch_up)
-        registered = DesiredRegistration(self._key(component, sequence, level), callback, options)
+        self._register(DesiredRegistration(self._key(component, sequence, level), callback, options), wait)
+
+    def _register(self, registered: DesiredRegistration, wait: float) -> None:
+        component, sequence, level = registered.key
         self._connection.add(registered)
         if wait <= 0:
             registered.acknowledged.add_done_callback(_log_refusal)

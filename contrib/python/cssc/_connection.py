@@ -20,7 +20,7 @@ from ._bus import CALL_SECONDS, DRIVER, ROOT_PATH, Bus
 from ._deliver import Deliveries
 from ._dispatcher import RETRY_FIRST, Dispatcher, log
 from ._errors import TRANSIENT, AlreadyRegistered, Closed, Error, NoAgent, NoBus, NoSuchInvocation, NoSuchRegistration, Timeout
-from ._state import Answer, DesiredRegistration, HealthReport, Key, Link, Subscription, message_of
+from ._state import PRIMARY, Answer, DesiredRegistration, HealthReport, Key, Link, Subscription, message_of
 from ._types import Sequence, level_word
 
 T = TypeVar("T")
@@ -50,7 +50,7 @@ class ConnectionManager(Dispatcher):
         """Add a registration."""
         with self._changed:
             self._check_open()
-            if registered.key in self._registrations:
+            if registered.key in self._registrations or registered.is_primary and self._primary(registered.key[0]):
                 raise AlreadyRegistered(f"register {_at(registered.key)}: this client has done so already")
             self._registrations[registered.key] = registered
             self._wake()
@@ -295,7 +295,7 @@ class ConnectionManager(Dispatcher):
             for tag, component, _, sequence, level, flags, info in rows:
                 listed.add(tag)
                 # The list marks each call as repeated, also a first one whose signal is still on its way.
-                called = self._registrations.get((component, sequence, level))
+                called = self._called((tag, component, sequence, level, flags, info))
                 resume = called is not None and called.owner != owner
                 self._take(link, (tag, component, sequence, level, flags, {**info, "resume": resume}))
             for tag, opened in list(self._open.items()):
@@ -306,7 +306,7 @@ class ConnectionManager(Dispatcher):
     def _listed(self, link: Link) -> dict[Key, str]:
         """Return the agent's registrations of this connection."""
         rows = _request(link.bus.call("ListRegistrations", "t", 0), "list registrations")[0]
-        return {(row[1], row[2], row[3]): row[8] for row in rows if row[4] == link.bus.name}
+        return {(row[1], "promote" if row[2] == PRIMARY else row[2], row[3]): row[8] for row in rows if row[4] == link.bus.name}
 
     def _subscribe_cancellation(self, link: Link, owner: str) -> None:
         if link.subscribed_to == owner:
@@ -343,7 +343,7 @@ class ConnectionManager(Dispatcher):
         component, sequence, level = registered.key
         kinds = {"cookie": dbus.UInt64, "timeout-usec": dbus.UInt64, "on-failure": dbus.String, "catch-up": dbus.Boolean}
         options = {name: kinds[name](value, variant_level=1) for name, value in registered.options.items()}
-        arguments = (component, sequence, dbus.Int32(level), dbus.Dictionary(options, signature="sv"))
+        arguments = (component, PRIMARY if registered.is_primary else sequence, dbus.Int32(level), dbus.Dictionary(options, signature="sv"))
         try:
             call = link.bus.call("RegisterCallback", "ssia{sv}", *arguments)
             return str(_request(call, f"register {_at(registered.key)}")[0])

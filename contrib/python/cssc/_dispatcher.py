@@ -16,7 +16,7 @@ from typing import Any, Callable
 from ._bus import DRIVER, MANAGER, plain
 from ._deliver import Deliveries
 from ._errors import Closed, NoSuchInvocation
-from ._state import Answer, ClosedTags, DesiredRegistration, HealthReport, Key, Link, OpenInvocation, Subscription, read_invocation
+from ._state import PRIMARY, Answer, ClosedTags, DesiredRegistration, HealthReport, Key, Link, OpenInvocation, Subscription, read_invocation
 from ._types import LATER, SIGNALS, Event, Invocation, Sequence
 
 log = logging.getLogger("cssc")
@@ -51,6 +51,8 @@ class Dispatcher:
         """Answer an invocation, None for success."""
         with self._changed:
             opened = self._open.get(tag)
+            if opened is None and not self._closed and not self._link.lost:
+                self._link.bus.call("Done", "tis", tag, -1, "canceled")  # it shows that the program does not hang
             if self._closed or opened is None or opened.answering:
                 refused: Future[None] = Future()
                 refused.set_exception(
@@ -123,8 +125,7 @@ class Dispatcher:
         invocation = read_invocation(row, self.answer)
         if invocation is None:
             return
-        key = (invocation.component, str(invocation.sequence), invocation.level)
-        registered = self._registrations.get(key)
+        registered = self._called(row)
         if registered is None or invocation.tag in self._closed_tags:
             return
         known = self._open.get(invocation.tag)
@@ -132,14 +133,24 @@ class Dispatcher:
             known.link, known.owner = link, link.owner
             return
         for tag, older in list(self._open.items()):
-            if older.key == key and not older.answering:
+            if older.key == registered.key and not older.answering:
                 self._close_tag(tag)  # replaced: the agent waits for this one only
-        self._open[invocation.tag] = OpenInvocation(key, link, link.owner, invocation)
+        may_be_of_init = registered.is_primary and invocation.sequence == Sequence.PROMOTE
+        sequences = (Sequence.INIT, Sequence.PROMOTE) if may_be_of_init else (invocation.sequence,)
+        self._open[invocation.tag] = OpenInvocation(registered.key, link, link.owner, invocation, sequences)
         self._deliveries.put(partial(_run_callback, registered.callback, invocation))
+
+    def _called(self, row: tuple[Any, ...]) -> DesiredRegistration | None:
+        """Return the registration that an invocation is for. The caller holds the lock."""
+        _, component, sequence, level, _, info = row
+        return self._primary(component) if info.get(PRIMARY) else self._registrations.get((component, sequence, level))
+
+    def _primary(self, component: str) -> DesiredRegistration | None:
+        return next((one for one in self._registrations.values() if one.is_primary and one.key[0] == component), None)
 
     def _take_canceled(self, word: str, last_level: int) -> None:
         for tag, opened in list(self._open.items()):
-            if opened.key[1] == word and not opened.answering:
+            if word in opened.sequences and not opened.answering:
                 self._close_tag(tag)
         canceled = self._canceled
         if canceled is not None and word in set(Sequence):
@@ -158,6 +169,7 @@ class Dispatcher:
 def _run_callback(callback: Callable[[Invocation], Any], invocation: Invocation) -> None:
     """Run the callback and answer with its result."""
     if invocation.void.is_set():
+        invocation.fail("canceled")
         return
     try:
         result = callback(invocation)

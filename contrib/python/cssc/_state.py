@@ -19,6 +19,9 @@ Callback = Callable[[Invocation], Any]
 # component, sequence, level
 Key = tuple[str, str, int]
 
+# Takes the place of the sequence in the registration of a primary, whose key has promote.
+PRIMARY = "primary"
+
 # Maximum number of closed tags to remember.
 MAX_CLOSED_TAGS = 4096
 MAX_MESSAGE = 1024
@@ -47,6 +50,7 @@ class DesiredRegistration:
     key: Key
     callback: Callback
     options: dict[str, Any]
+    is_primary: bool = False
     # The connection on which the agent has acknowledged it, or None.
     link: Link | None = None
     # The owner that has acknowledged it.
@@ -81,6 +85,8 @@ class OpenInvocation:
     link: Link
     owner: str
     invocation: Invocation
+    # The sequences whose cancellation makes it void.
+    sequences: tuple[str, ...]
     answering: bool = False
 
 
@@ -134,6 +140,7 @@ def read_invocation(row: tuple[Any, ...], answer: Callable[[int, str | None], "F
             failover=bool(flags & 2),
             initial=bool(flags & 4),
             catch_up=bool(flags & 8),
+            owed=bool(info.get("owed", False)),
             peer=Peer(str(info["peer"]), str(info.get("peer-address", "")), PeerEvent(info.get("peer-event", "")))
             if "peer" in info
             else None,
@@ -163,7 +170,7 @@ def message_of(reason: str) -> str:
     return cut.decode("utf-8", "ignore") + "…"
 
 
-def options_of(cookie: int, timeout: float | None, on_failure: Policy | str | None, catch_up: bool) -> dict[str, Any]:
+def options_of(cookie: int, timeout: float | None, on_failure: Policy | str | None, catch_up: bool | None) -> dict[str, Any]:
     """Return the options of a registration; raises ValueError for invalid ones."""
     options: dict[str, Any] = {}
     if not 0 <= cookie < 1 << 64:
@@ -176,6 +183,6 @@ def options_of(cookie: int, timeout: float | None, on_failure: Policy | str | No
         options["timeout-usec"] = max(1, round(timeout * 1_000_000))
     if on_failure is not None:
         options["on-failure"] = str(Policy(on_failure))
-    if catch_up:
-        options["catch-up"] = True
+    if catch_up is not None:
+        options["catch-up"] = bool(catch_up)
     return options

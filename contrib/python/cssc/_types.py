@@ -152,7 +152,8 @@ class Invocation:
     again, or the client was closed. Long work should check it.
 
     ``catch_up`` says that the node had passed the level when the component registered. A program that has lost its data
-    in a restart can fail such a call, and the master then fails over.
+    in a restart can fail such a call, and the master then fails over. ``owed`` says that this demote was due in an
+    earlier process, which was killed. Such a call cannot change a checkpoint.
     """
 
     tag: int
@@ -168,6 +169,7 @@ class Invocation:
     initial: bool = False
     peer: Peer | None = None
     catch_up: bool = False
+    owed: bool = False
     _answer: Callable[[int, str | None], "Future[None]"] = field(repr=False, kw_only=True)
 
     @property

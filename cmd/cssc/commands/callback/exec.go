@@ -24,7 +24,7 @@ const pipeDrainTime = time.Second
 
 // run runs the command in its own process group. When ctx ends, the group gets SIGTERM and, after
 // the grace time, SIGKILL. The error is the reason that the agent reports.
-func (r *callbackRunner) run(ctx context.Context, invoked dbusapi.Invocation) error {
+func (r *callbackRunner) run(ctx context.Context, action string, invoked dbusapi.Invocation) error {
 	last := &lastLine{}
 	stderr, drained, err := forward(io.MultiWriter(r.app.Err, last))
 	if err != nil {
@@ -32,6 +32,7 @@ func (r *callbackRunner) run(ctx context.Context, invoked dbusapi.Invocation) er
 	}
 	command := exec.CommandContext(context.WithoutCancel(ctx), r.command[0], r.command[1:]...)
 	command.Env = append(os.Environ(), environment(invoked)...)
+	command.Env = append(command.Env, "CSSC_ACTION="+action)
 	if r.app.IsGroupNamed {
 		command.Env = append(command.Env, names.GroupVariable+"="+r.app.Group)
 	}
@@ -119,6 +120,10 @@ func environment(invoked dbusapi.Invocation) []string {
 		flags |= 8
 		catchUp = "1"
 	}
+	owed := ""
+	if invoked.Owed {
+		owed = "1"
+	}
 
 	return []string{
 		"CSSC_COMPONENT=" + invoked.Component,
@@ -127,6 +132,7 @@ func environment(invoked dbusapi.Invocation) []string {
 		"CSSC_TAG=" + cli.Decimal(invoked.Tag),
 		"CSSC_FLAGS=" + strconv.Itoa(flags),
 		"CSSC_CATCH_UP=" + catchUp,
+		"CSSC_OWED=" + owed,
 		"CSSC_COOKIE=" + cli.Decimal(invoked.Cookie),
 		"CSSC_NODE=" + string(invoked.Info.Node),
 		"CSSC_CLUSTER=" + invoked.Info.Cluster,

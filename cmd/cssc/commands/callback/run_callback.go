@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/units"
 )
 
 // Commands returns the commands of this family.
@@ -29,11 +31,12 @@ func Commands(a *cli.App) []*cobra.Command {
 // runOptions holds the flags of cssc run-callback.
 type runOptions struct {
 	component, onFailure string
+	primary, unit        string
 	places               cli.PositionFlags
 	reconnect            []string
 	masterChange         bool
 	nodeChange           bool
-	catchUp              bool
+	catchUp, noCatchUp   bool
 	cookie               uint64
 	limit, grace         time.Duration
 	readyFD              int
@@ -47,19 +50,22 @@ const (
 func runCallbackCommand(a *cli.App) *cobra.Command {
 	options := runOptions{places: cli.PositionFlags{}}
 	cmd := &cobra.Command{
-		Use:                   "run-callback --component NAME --init LEVEL … -- COMMAND [ARGUMENT …]",
+		Use:                   "run-callback {--primary LEVEL --unit UNIT | --component NAME --init LEVEL …} -- COMMAND [ARGUMENT …]",
 		DisableFlagsInUseLine: true,
 		Short:                 "Register callbacks and run a command for each call; its exit status is the answer",
-		Long: "Register callbacks under a component's name, and run COMMAND for each invocation. " +
+		Long: "With --primary, make UNIT a primary on the master: run COMMAND with CSSC_ACTION=promote or demote. " +
+			"Otherwise register callbacks under a component's name, and run COMMAND for each invocation. " +
 			"Exit status 0 means done. Any other status means failed, and the last line that the " +
 			"command wrote to standard error is the reason. CSSC_SEQUENCE, CSSC_LEVEL, CSSC_ROLE, " +
 			"CSSC_TERM and other variables describe the call, see cssc(1). cssc run-callback runs " +
 			"until it is terminated; run it as a service with Type=notify.",
-		Example: "  cssc run-callback --component naming --init 0 --shut last --catch-up \\\n    -- /usr/lib/naming/switch",
-		Args:    cobra.ArbitraryArgs,
+		Example: "  cssc run-callback --primary 3 --unit redis-server.service -- /usr/local/bin/redis-role\n" +
+			"  cssc run-callback --component naming --init 0 --shut last --catch-up \\\n    -- /usr/lib/naming/switch",
+		Args: cobra.ArbitraryArgs,
 
 		ValidArgsFunction: cli.CompleteFiles,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			options.noCatchUp = cmd.Flags().Changed("catch-up") && !options.catchUp
 			wanted, err := options.registrations()
 			if err != nil {
 				return err
@@ -74,6 +80,8 @@ func runCallbackCommand(a *cli.App) *cobra.Command {
 	cmd.Flags().SetInterspersed(false)
 	flags := cmd.Flags()
 	flags.StringVar(&options.component, "component", "", "register under this `NAME`")
+	flags.StringVar(&options.primary, "primary", "", "promote at this `LEVEL` when the node becomes master, and demote at the mirror level")
+	flags.StringVar(&options.unit, "unit", "", "with --primary: the `UNIT` that serves, which is ended if the demote does not succeed")
 	options.places.Add(cmd, "run COMMAND", a)
 	flags.BoolVar(&options.masterChange, "master-change", false,
 		"run COMMAND when a master is ready, on any node; CSSC_FLAGS is 2 after a failover")
@@ -82,7 +90,7 @@ func runCallbackCommand(a *cli.App) *cobra.Command {
 	flags.BoolVar(&options.nodeChange, "node-change", false,
 		"run COMMAND when another node joins or leaves; see CSSC_PEER, CSSC_PEER_ADDRESS and CSSC_PEER_EVENT")
 	flags.BoolVar(&options.catchUp, "catch-up", false,
-		"also run COMMAND for the levels that the node has passed on its way to its role; CSSC_CATCH_UP is then 1")
+		"also run COMMAND for the levels that the node has passed on its way to its role; with =false, not even for those that make a master")
 	flags.Uint64Var(&options.cookie, "cookie", 0, "a `NUMBER` that is passed to COMMAND as CSSC_COOKIE")
 	flags.DurationVar(&options.limit, "limit", 0, "the time limit of one call, instead of the configured one")
 	flags.StringVar(&options.onFailure, "on-failure", "",
@@ -90,6 +98,8 @@ func runCallbackCommand(a *cli.App) *cobra.Command {
 	flags.DurationVar(&options.grace, "grace", 5*time.Second, "the time between SIGTERM and SIGKILL when a call is canceled")
 	flags.IntVar(&options.readyFD, "ready-fd", -1, "write a line to this file `DESCRIPTOR` when all callbacks are registered")
 	cli.SetCompletion(cmd, "reconnect", cli.CompleteLevel(a, levels.Init, levels.Promote))
+	cli.SetCompletion(cmd, "primary", cli.CompleteLevel(a, levels.Promote))
+	cli.SetCompletion(cmd, "unit", cobra.NoFileCompletions)
 	cli.SetCompletion(cmd, "component", completeComponent(a))
 	cli.SetCompletion(cmd, "on-failure", cli.CompleteFixed("hold", "abort", "continue", "fence", "retry"))
 
@@ -97,6 +107,17 @@ func runCallbackCommand(a *cli.App) *cobra.Command {
 }
 
 func (o *runOptions) registrations() ([]dbusapi.Registration, error) {
+	if (o.primary == "") != (o.unit == "") {
+		return nil, cli.Fail(cli.Usage, errors.New("run-callback: --primary and --unit need each other, because cssc must be able to end the primary"),
+			"example: --primary 3 --unit redis-server.service")
+	}
+	if o.unit != "" {
+		var err error
+		if o.unit, err = units.UnitName(o.unit); err != nil {
+			return nil, cli.Usagef("run-callback: --unit: %v", err)
+		}
+	}
+	o.component = cmp.Or(o.component, strings.TrimSuffix(o.unit, ".service"))
 	if o.component == "" {
 		return nil, cli.Usagef("run-callback: --component is missing")
 	}
@@ -121,7 +142,7 @@ func (o *runOptions) registrations() ([]dbusapi.Registration, error) {
 	return lists.Map(positions, func(at levels.Position) dbusapi.Registration {
 		return dbusapi.Registration{
 			Component: o.component, Sequence: at.Sequence, Level: at.Level, Cookie: o.cookie, Timeout: o.limit, OnFailure: policy,
-			CatchUp: o.catchUp,
+			CatchUp: o.catchUp, NoCatchUp: o.noCatchUp,
 		}
 	}), nil
 }
@@ -132,9 +153,7 @@ func (o *runOptions) positions() ([]levels.Position, error) {
 	if err != nil {
 		return nil, err
 	}
-	if o.catchUp {
-		slices.SortFunc(positions, compareForRegistration)
-	}
+	slices.SortFunc(positions, compareForRegistration)
 	reconnect, err := cli.ParsePositions(levels.Reconnect, o.reconnect)
 	if err != nil {
 		return nil, err
@@ -147,8 +166,18 @@ func (o *runOptions) positions() ([]levels.Position, error) {
 	if o.nodeChange {
 		positions = append(positions, levels.Position{Sequence: levels.NodeChange})
 	}
+	switch {
+	case o.primary == "":
+		return positions, nil
+	case len(positions) > 0 || o.noCatchUp || o.cookie != 0:
+		return nil, cli.Usagef("run-callback: --primary takes no other level, --cookie or --catch-up=false; use a second run-callback for those")
+	}
+	level, err := levels.ParseLevel(o.primary)
+	if err != nil {
+		return nil, cli.Usagef("--primary %s: no such level", o.primary)
+	}
 
-	return positions, nil
+	return []levels.Position{{Sequence: levels.Promote, Level: level}}, nil
 }
 
 // compareForRegistration puts demote and shut first, so that nothing becomes primary that the agent could not demote. Init
@@ -172,9 +201,14 @@ func runCallbacks(ctx context.Context, a *cli.App, options runOptions, wanted []
 	register, cancel := a.Limited(ctx, registrationTimeout)
 	defer cancel()
 	for _, one := range wanted {
-		err := service.Register(register, one, func(call context.Context, invoked dbusapi.Invocation) {
-			runner.start(ctx, call, invoked)
-		})
+		if options.primary != "" {
+			err = service.RegisterPrimary(register, dbusapi.Primary{
+				Component: one.Component, Level: one.Level, Timeout: one.Timeout, OnFailure: one.OnFailure, Unit: options.unit,
+				Promote: runner.act, Demote: runner.act,
+			})
+		} else {
+			err = service.Register(register, one, func(call context.Context, invoked dbusapi.Invocation) { runner.start(ctx, call, invoked) })
+		}
 		switch {
 		case ctx.Err() != nil:
 			return nil
@@ -222,6 +256,11 @@ type callbackRunner struct {
 	levelCalls []levelCall
 }
 
+// act runs the command for a call of a primary. A command that was canceled has failed, whatever its exit status.
+func (r *callbackRunner) act(ctx context.Context, invoked dbusapi.Invocation) error {
+	return cmp.Or(r.run(ctx, invoked.Sequence.String(), invoked), ctx.Err())
+}
+
 // levelCall is an invocation for a level of a sequence.
 type levelCall struct{ canceled, ended <-chan struct{} }
 
@@ -242,7 +281,7 @@ func (r *callbackRunner) start(life, call context.Context, invoked dbusapi.Invoc
 				<-c.ended
 			}
 		}
-		if life.Err() == nil && call.Err() == nil {
+		if life.Err() == nil {
 			r.answer(life, call, invoked)
 		}
 	})
@@ -258,13 +297,16 @@ func isClosed(signal <-chan struct{}) bool {
 }
 
 // answer runs the command for one invocation and reports its result. The command is stopped when
-// either context ends; a canceled invocation needs no result.
+// either context ends; the answer to a canceled invocation tells the agent that the command does not hang.
 func (r *callbackRunner) answer(life, call context.Context, invoked dbusapi.Invocation) {
 	ctx, cancel := context.WithCancel(call)
 	defer cancel()
 	defer context.AfterFunc(life, cancel)()
-	cause := r.run(ctx, invoked)
-	if ctx.Err() != nil {
+	cause := ctx.Err()
+	if cause == nil {
+		cause = cmp.Or(r.run(ctx, "", invoked), ctx.Err())
+	}
+	if life.Err() != nil {
 		return
 	}
 	report, done := context.WithTimeout(context.WithoutCancel(ctx), registrationTimeout)

@@ -15,7 +15,7 @@ func registrationsCommand(a *cli.App) *cobra.Command {
 	return cli.ListCommand(a, cli.Listing[levels.Registration]{
 		Noun: "component", Name: "registrations", Short: "List the callbacks that services registered on this node",
 		Empty:       "no callbacks are registered",
-		Entries:     func(status *levels.Status) []levels.Registration { return status.Registrations },
+		Entries:     func(status *levels.Status) []levels.Registration { return status.RequestedRegistrations() },
 		NameOf:      func(r levels.Registration) string { return r.Component },
 		Completions: cli.ComponentOffers,
 		Warn: func(ctx context.Context, status *levels.Status, components []string) {
@@ -30,10 +30,10 @@ func registrationsCommand(a *cli.App) *cobra.Command {
 			g := &cli.Grid{Header: []string{"ID", "COMPONENT", "SEQUENCE", "LEVEL", "CLIENT", "UNIT", "TIMEOUT", "ON-FAILURE", "INVOKED"}}
 			invoked := map[levels.RegistrationID]levels.Instant{}
 			for _, invocation := range status.Pending {
-				invoked[invocation.Registration.ID] = invocation.Started
+				invoked[invocation.Registration.RequestedID()] = invocation.Started
 			}
 			for _, r := range registrations {
-				g.Add(cli.Decimal(r.ID), cli.Printable(r.Component), r.Position.Sequence.String(), r.Position.Level.String(),
+				g.Add(cli.Decimal(r.ID), cli.Printable(r.Component), r.SequenceWord(), r.Position.Level.String(),
 					cli.Printable(string(r.Client)), cli.Printable(r.Unit), cli.UnlessZero(r.Timeout), cli.UnlessZero(r.OnFailure), a.Since(invoked[r.ID]))
 			}
 

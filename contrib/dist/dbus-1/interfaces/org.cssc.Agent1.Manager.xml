@@ -7,10 +7,14 @@
          demote, disqualify or qualify; level is 0 to N, or -1 for last. For master-change, level 0, the
          signal comes when a master is ready, on any node. For reconnect it comes when a new master has
          reached the level and this node's lower levels have answered. For node-change, level 0, it comes
-         when another node joins or leaves the cluster. Options: cookie (t) comes
+         when another node joins or leaves the cluster. For primary, with a level of promote, it comes
+         with the sequence promote when the node becomes master, and with demote at the mirror level
+         when it ceases to be; the option unit (s) then names the service that serves, and only root
+         may name another one than its own. Options: cookie (t) comes
          back in every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence, retry)
          override the configuration; catch-up (b) asks for the call even if the node has passed the level
-         on its way to its present role. A component may hold each level of each sequence once, else
+         on its way to its present role, or if false refuses even the calls that make a master.
+         A component may hold each level of each sequence once, else
          AlreadyRegistered. The signal may arrive before the reply: be ready to receive it before
          calling. The registration ends with the connection, but a level waits for a system service
          that restarts. Action: register. -->
@@ -481,7 +485,8 @@
          initial: a call for reconnect or node-change describes the state at the registration. Flag 8 is
          catch-up: the node had passed the level at the registration. Info: cookie
          (t), node, cluster, state, role, master, vice (s) and term (t) as of the start of the run,
-         resume (b) when the agent restarted meanwhile and sends the same tag again. A call for node-change
+         resume (b) when the agent restarted meanwhile and sends the same tag again, primary (b) for a
+         primary, owed (b) for a demote that a kill has cut short. A call for node-change
          also has peer, peer-address and peer-event (s: joined, left, lost). -->
     <signal name="Callback">
       <arg name="tag" type="t"/>

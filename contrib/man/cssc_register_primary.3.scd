@@ -1,0 +1,32 @@
+cssc_register_primary(3)
+
+# NAME
+
+cssc_register_primary - make a program primary on the master
+
+# SYNOPSIS
+
+```
+#include <cssc.h>
+
+typedef const char *(*cssc_primary_func_t)(const cssc_callparam_t *call_args);
+
+cssc_error_t cssc_register_primary(const char *component_name, int level, cssc_primary_func_t promote, cssc_primary_func_t demote,
+                                   void *client_data);
+```
+
+# DESCRIPTION
+
+*cssc_register_primary*() asks for a call of _promote_ when the node becomes master, or already is, and for a call of _demote_ when it ceases to be. A primary of a lower _level_ is promoted earlier, and demoted later. The program must start as a standby, and both functions must be safe to run twice. PRIMARIES in *org.cssc.Agent1*(5) has the details.
+
+*cssc_dispatch*(3) calls the functions, with the arguments that *cssc_register*(3) describes. A function returns NULL when its work is done, or else the reason of the failure. The library copies the reason, and answers the agent.
+
+A component has at most one primary. *cssc_unregister*(3) knows it by *CSSC_PROMOTE* and _level_.
+
+# RETURN VALUE
+
+As for *cssc_register*(3).
+
+# SEE ALSO
+
+*libcssc*(3), *cssc_register*(3)

@@ -67,8 +67,11 @@ func (t *tracker) rememberClients(hasEnded func(levels.Registration) bool, hasLo
 		case !hasEnded(r), !isTracked(&r):
 		case !a.HasLostBus && !isOwnService(r.Unit), len(t.Absent) >= t.config.MaxRegistrations:
 			t.forgetCallback(keyOf(&r))
+		case a.HasLostBus && isOwnService(r.Unit): // it cannot return before the bus does, which the next state of its unit shows
+			a.Until = 0
+			t.Absent = append(t.Absent, a)
 		default:
-			if t.mustReturn(&a) || isOwnService(r.Unit) && (a.HasLostBus || r.CatchUp) {
+			if t.mustReturn(&a) || isOwnService(r.Unit) && r.CatchUp {
 				a.Until = t.returnDeadline()
 			}
 			t.Absent = append(t.Absent, a)

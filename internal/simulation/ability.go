@@ -171,6 +171,7 @@ func (j *judge) isHealthy(m *machine, service string) bool {
 	reference := j.reference()
 	if m.agent() == nil || !own.IsEligible(m.name) || !reference.IsEligible(m.name) || !isWanted(own, service) ||
 		!m.reachesClients() || !m.hasGoodDisk() && !m.servesUnsaved() || m.cannotPromote() ||
+		m.has(faultNoBus) && !m.serves(service) ||
 		m.has(faultWatchdogFails) || m.isKeptOut() || m.system.isStopping || m.awaitsOtherGroup() || m.lacksAdapter() || m.knowsItsRemoval() {
 		return false
 	}
@@ -258,7 +259,7 @@ func (j *judge) mustLetGo(m *machine) bool {
 func (j *judge) couldStop(other, m *machine) bool {
 	canFence := (j.always["fence"] || j.always["two_node"]) && other.hasWorkingBoard() && m.settings().IsEligible(other.name)
 	if other.system != nil && slices.ContainsFunc(other.system.systemd.units, func(u *unit) bool {
-		return u.isOfMaster && u.isRunning() && u.has(faultStuck)
+		return u.isOfMaster && u.isRunning() && (u.has(faultStuck) || other.has(faultNoBus))
 	}) {
 		return canFence
 	}

@@ -4,9 +4,13 @@ import (
 	"context"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/simulation/history"
 	"github.com/cssc-ha/cssc/levels"
 	levelsmachine "github.com/cssc-ha/cssc/levels/machine"
 )
+
+// faultNoBus stops the system bus until its repair or the next boot. With the word hung, its connections stay open.
+const faultNoBus = "no-bus"
 
 // busPort is the system bus. Its clients are the adapter and the programs.
 type busPort struct{ p *process }
@@ -38,7 +42,11 @@ func (b busPort) Invoke(call levelsmachine.Invoke) error {
 	})
 }
 
-func (b busPort) Alive(context.Context, []levels.ClientID) (map[levels.ClientID]bool, error) {
+func (b busPort) Alive(ctx context.Context, _ []levels.ClientID) (map[levels.ClientID]bool, error) {
+	if err := b.p.reachBus(ctx); err != nil {
+		return nil, err
+	}
+
 	return read(b.p, func() map[levels.ClientID]bool {
 		alive := map[levels.ClientID]bool{adapterClient: b.p.hasAdapter}
 		for _, g := range b.p.programs() {
@@ -80,16 +88,65 @@ func (p *process) greetClients() {
 
 // restartBus ends all connections. The programs return one after the other.
 func (b *boot) restartBus() {
+	b.disconnectPrograms()
 	for _, s := range b.systems {
 		s.send(func(p *process) { p.agent.BusLost() })
 		if s.process != nil {
 			s.process.startAdapter()
 		}
 		for i, g := range s.programs() {
-			g.client = ""
-			g.isRegistered = false
-			g.answers = nil
 			g.after(100*time.Millisecond+time.Duration((i+s.index)%3)*600*time.Millisecond, g.connect)
 		}
 	}
+}
+
+func (b *boot) disconnectPrograms() {
+	for _, s := range b.systems {
+		for _, g := range s.programs() {
+			g.client = ""
+			g.isRegistered = false
+			g.answers = nil
+		}
+	}
+}
+
+// stopBus begins faultNoBus. Its repair is a restart of the bus.
+func (s *system) stopBus(step history.Step) {
+	s.addFault(fault{kind: faultNoBus}, step)
+	s.disconnectPrograms()
+	if !step.Has("hung") {
+		for _, own := range s.systems {
+			own.send(func(p *process) { p.agent.BusLost() })
+		}
+	}
+	s.followBus()
+}
+
+func (s *system) followBus() {
+	if s.has(faultNoBus) {
+		s.after(busPollInterval, s.followBus)
+
+		return
+	}
+	s.restartBus()
+	for _, own := range s.systems {
+		own.systemd.noteFiles()
+	}
+}
+
+// busPollInterval is the time after which the agent and the programs notice that the bus is back.
+const busPollInterval = 500 * time.Millisecond
+
+// reachBus waits for the bus, as each call over it does.
+func (p *process) reachBus(ctx context.Context) error {
+	return p.do(func() error { return p.awaitBus(ctx) })
+}
+
+// awaitBus is reachBus inside a port.
+func (p *process) awaitBus(ctx context.Context) (err error) {
+	for err == nil && p.has(faultNoBus) {
+		err = p.sleep(ctx, busPollInterval)
+	}
+
+	return err
 }

@@ -153,7 +153,7 @@ func (m *machine) inject(step history.Step) {
 		m.addFault(fault{faultBroken, name}, step)
 		m.injectRunning(history.Step{Kind: "crash", Words: step.Words})
 	case "os-reboot", "freeze", "kill-agent", "restart-agent", "hang-agent", "crash", "hang", "stop-unit", "upgrade-unit", "restart-bus",
-		"kill-checker":
+		"kill-checker", faultNoBus:
 		m.injectRunning(step)
 	case faultAgentStopped:
 		m.addFault(fault{kind: faultAgentStopped}, step)
@@ -184,6 +184,8 @@ func (m *machine) injectRunning(step history.Step) {
 		s.announceShutdown()
 	case step.Kind == "restart-bus":
 		s.restartBus()
+	case step.Kind == faultNoBus:
+		s.stopBus(step)
 	case step.Kind == "kill-checker":
 		s.killChecker()
 	case step.Kind == "freeze":

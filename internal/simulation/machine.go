@@ -203,6 +203,7 @@ func (h *hardware) powerOff() {
 	m.world.log("%s: power off", m.name)
 	for _, own := range m.views {
 		own.state.loseUnsynced()
+		delete(own.faults, fault{kind: faultNoBus})
 		own.system = nil
 	}
 	m.offAt = m.world.now()

@@ -1,6 +1,10 @@
 package simulation
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/levels"
+)
 
 // cssc promises service under one fault at a time. This file counts the faults that are present at once.
 
@@ -53,6 +57,8 @@ func (m *machine) suffersFrom(f fault) bool {
 		return false
 	case faultSlowPromote, faultSlowDemote:
 		return m.faults[f] > callTimeout
+	case faultNoBus: // the loss of the master beside such a standby must not end the promise
+		return m.system != nil && m.system.run.roles[levels.RoleMaster]
 	case faultDiskSlow:
 		return !m.hasGoodDisk()
 	case faultLossy:

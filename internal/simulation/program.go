@@ -113,7 +113,7 @@ func (g *program) after(delay time.Duration, do func()) {
 }
 
 func (g *program) connect() {
-	if s := g.unit.system; g.client == "" {
+	if s := g.unit.system; g.client == "" && !s.has(faultNoBus) {
 		s.lastID++
 		g.client = levels.ClientID(fmt.Sprint(":2.", s.lastID))
 		g.register()

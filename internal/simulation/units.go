@@ -51,6 +51,9 @@ func (f unitsPort) runJobs(
 		return nil, err
 	}
 	defer f.p.leave()
+	if err := f.p.awaitBus(ctx); err != nil {
+		return nil, err
+	}
 	d := &f.p.systemd
 	names := task.Units
 	if len(names) == 0 {
@@ -297,7 +300,11 @@ func (f unitsPort) Unstartable(ctx context.Context, names []string) (map[string]
 	return reasons, err
 }
 
-func (f unitsPort) TypedUnstartable(_ context.Context, names []string) ([]levels.Problem, error) {
+func (f unitsPort) TypedUnstartable(ctx context.Context, names []string) ([]levels.Problem, error) {
+	if err := f.p.reachBus(ctx); err != nil { // a resync begins with this call
+		return nil, err
+	}
+
 	return read(f.p, func() (problems []levels.Problem) {
 		for _, name := range names {
 			if u := f.p.systemd.unit(name); u == nil && name != f.p.systemd.marker || u != nil && !u.hasFile() {

@@ -62,6 +62,7 @@ func newLoop(options Options, group string, family *host.Family) *loop {
 	l.Add(host.Hooks{Hold: l.Restart.Hold})
 	l.ApplyConfig = l.applyConfig
 	l.Work = ports.Files
+	l.IsSilent = func(ctx context.Context, client levels.ClientID) bool { return ports.Bus.IsSilent(ctx, client) }
 	l.ServeStatus()
 	l.features = addFeatures(l.Host, ports, &options)
 

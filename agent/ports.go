@@ -22,7 +22,7 @@ type LeaseRecord interface {
 	Write(record lease.Record)
 }
 
-// Bus invokes the callbacks of clients and publishes the status. Only Alive blocks. It is implemented by
+// Bus invokes the callbacks of clients and publishes the status. Only Alive and IsSilent block. It is implemented by
 // dbusapi.Server.
 type Bus interface {
 	Invoke(call machine.Invoke) error
@@ -31,6 +31,8 @@ type Bus interface {
 	Publish(status *levels.Status, notices []machine.Action)
 	// Alive reports which of the clients are still connected.
 	Alive(ctx context.Context, clients []levels.ClientID) (map[levels.ClientID]bool, error)
+	// IsSilent reports whether a client leaves a ping unanswered until ctx ends.
+	IsSilent(ctx context.Context, client levels.ClientID) bool
 }
 
 // Clock reads CLOCK_BOOTTIME. Leases use the lease clock instead.

@@ -46,6 +46,7 @@ func eventNames() map[string]machine.Event {
 		"ResetsCounted":          machine.ResetsCounted{},
 		"PauseObserved":          machine.PauseObserved{},
 		"InterruptionObserved":   machine.InterruptionObserved{},
+		"EndPlanned":             machine.EndPlanned{},
 		"SwitchoverRefused":      machine.SwitchoverRefused{},
 		"Ticked":                 machine.Ticked{},
 		"Resumed":                machine.Resumed{},

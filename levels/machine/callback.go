@@ -131,6 +131,8 @@ type callbackState struct {
 	Leaving map[string]bool `json:"leaving,omitempty"`
 	// Restarting are the primaries that are down only for a restart. Ending them cancels its start, so they must return.
 	Restarting []string `json:"restarting,omitempty"`
+	// Ending are the callbacks of the primaries that the owner ends on purpose, see notify_demote.go.
+	Ending []endingCallback `json:"ending,omitempty"`
 }
 
 // clone makes empty lists nil, as a round trip through JSON does.
@@ -139,6 +141,7 @@ func (s *callbackState) clone() callbackState {
 		Absent: slices.Concat(s.Absent), Missed: slices.Concat(s.Missed), CatchUps: slices.Concat(s.CatchUps),
 		Undemoted: slices.Concat(s.Undemoted), Returning: slices.Concat(s.Returning), Start: clone(s.Start),
 		Stopped: slices.Concat(s.Stopped), Restarted: slices.Concat(s.Restarted), Restarting: slices.Concat(s.Restarting),
+		Ending: slices.Concat(s.Ending),
 	}
 	if len(s.Registering) > 0 {
 		copied.Registering = maps.Clone(s.Registering)
@@ -244,6 +247,9 @@ func (s *callbacks) wake() (at levels.Instant) {
 	for i := range s.CatchUps {
 		at = at.Earlier(s.CatchUps[i].RetryAt)
 	}
+	for i := range s.Ending {
+		at = at.Earlier(s.Ending[i].Until)
+	}
 	for _, until := range s.Registering {
 		at = at.Earlier(until)
 	}
@@ -253,7 +259,7 @@ func (s *callbacks) wake() (at levels.Instant) {
 
 // unreadyComponents returns the components that do not have the node's role, one entry for each. It has failed or is waiting.
 func (t *tracker) unreadyComponents(hasEnded func(unit string) bool) (members []levels.MemberView) {
-	if len(t.CatchUps)+len(t.Absent) == 0 {
+	if len(t.CatchUps)+len(t.Absent)+len(t.Ending) == 0 {
 		return nil
 	}
 	isListed := map[string]bool{}
@@ -282,6 +288,11 @@ func (t *tracker) unreadyComponents(hasEnded func(unit string) bool) (members []
 			add(&a.Registration, levels.OutcomeFailed, overdueReason(a))
 		case !a.IsOverdue && !a.HasLostBus && (a.CatchUp || t.mustReturn(a)):
 			add(&a.Registration, levels.OutcomeWaiting, reasonAbsent)
+		}
+	}
+	for i := range t.Ending {
+		if r, isPresent := t.present(&t.Ending[i]); isPresent {
+			add(&r, levels.OutcomeWaiting, reasonEnding)
 		}
 	}
 	for i := range t.CatchUps {

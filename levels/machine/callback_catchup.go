@@ -181,7 +181,7 @@ func (t *tracker) beginCatchUps(open []MasterCall) (due []levels.RegistrationID)
 		if lowest == 0 && t.holdsOthers(c) {
 			lowest = c.order()
 		}
-		isDelayed := c.RetryAt != 0 || t.Registering[c.Client] != 0 || isBusy[c.Client]
+		isDelayed := c.RetryAt != 0 || t.Registering[c.Client] != 0 || isBusy[c.Client] || t.awaitsEnd(&c.Registration)
 		if c.ID != 0 && c.order() == lowestOf[c.Client] && !isDelayed {
 			c.Attempts++
 			due = append(due, c.ID)

@@ -50,8 +50,8 @@
 // The role changes at the start of init and promote, and at the end of demote, disqualify and
 // qualify. The runs of a shutdown start no role targets.
 //
-// Calls for [MasterChange], [Reconnect] and [NodeChange] belong to no run, see notify.go. callback.go says what
-// the machine knows of a program beyond its registrations.
+// Calls for [MasterChange], [Reconnect] and [NodeChange] belong to no run, see notify.go. Nor does the demote of a primary that an
+// operator stops or restarts, see notify_demote.go. callback.go says what the machine knows of a program beyond its registrations.
 //
 // The machine also performs the recovery, which package recovery decides. That package keeps the record
 // of each unit, so a run reports its results there, and asks it which units may start.

@@ -223,6 +223,7 @@ func (m *Machine) Step(now levels.Instant, ev Event) Result {
 	if err == nil && changed {
 		m.expireRecovery()
 		m.advance()
+		m.advanceEnding()
 		m.advanceCatchUps()
 		m.trackFaults()
 		m.announceMaster()
@@ -313,6 +314,7 @@ func (m *Machine) applyObservation(ev Event) {
 		m.tick()
 	case Resumed:
 		m.supervision().ObserveInterruption(false, nil) // the process that would report its end is gone
+		m.callbacks.abandonEnding()
 		m.resume()
 	case ChecksObserved:
 		m.state.Checks = slices.Clone(ev.Checks)
@@ -332,6 +334,8 @@ func (m *Machine) applyObservation(ev Event) {
 		m.state.IsPaused = ev.IsPaused
 	case InterruptionObserved:
 		m.supervision().ObserveInterruption(ev.Active, ev.Units)
+	case EndPlanned:
+		m.planEnd(ev)
 	case SwitchoverRefused:
 		m.memory.NoteAnswer(m.now)
 	default:

@@ -12,7 +12,7 @@ import (
 // A notification is a call for MasterChange, Reconnect or NodeChange. It belongs to no run, so no run and no operation
 // waits for it. It has a time limit, and its failure is only reported.
 
-// MasterCall is an open notification, or a call that catches up.
+// MasterCall is an open notification, a call that catches up, or a demote before a planned end.
 type MasterCall struct {
 	levels.InvocationView
 }
@@ -121,6 +121,7 @@ func (m *Machine) expireMasterCalls() {
 	for i := range m.state.MasterCalls {
 		if call := &m.state.MasterCalls[i]; m.now >= call.Deadline {
 			m.tracker().endCatchUp(call, reason)
+			m.callbacks.skipEnding(call)
 		}
 	}
 	m.endMasterCalls(func(c *MasterCall) bool { return m.now >= c.Deadline }, reason)

@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/cssc-ha/cssc/integration/scenario"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -200,6 +201,11 @@ func (s *scenarioRunner) clusterLine(command string, plain []string, named map[s
 		s.step(NewServicesObserved{Units: plain})
 	case "interruption": // with units it begins, without them it ends
 		s.step(InterruptionObserved{Active: len(plain) > 0, Units: plain})
+	case "end", "end-over", "end-stopped":
+		hung := lists.Convert[levels.ClientID](strings.Fields(named["hung"]))
+		s.step(EndPlanned{Units: plain, Hung: hung, IsOver: command != "end", HasStopped: command == "end-stopped"})
+	case "demoting":
+		s.print("  demoting %t, checks rest %t", s.machine.IsDemoting(plain), s.machine.IsEnding(first))
 	case "pause": // with a word it ends
 		s.step(PauseObserved{IsPaused: len(plain) == 0})
 	case "refused":

@@ -38,6 +38,8 @@ type Host struct {
 	Facts    Facts
 	// Work looks at the master's disks and resources. It is for tasks, and can be nil.
 	Work port.Work
+	// IsSilent reports whether a client of the bus leaves a ping unanswered until ctx ends. It is for tasks.
+	IsSilent func(ctx context.Context, client levels.ClientID) bool
 	// Operations is provided by one feature for the others.
 	Operations Operations
 	// ApplyConfig makes a configuration the active one. The loop provides it.

@@ -30,6 +30,11 @@ func RemoveCommand(unit string) string { return advice.RemoveService + quotedNam
 // RestartCommand returns the command that restarts a service.
 func RestartCommand(unit string) string { return advice.RestartService + quotedName(unit) }
 
+// DemoteStep returns the line of a plan for a primary that is stopped or restarted.
+func DemoteStep(unit, node string) string {
+	return fmt.Sprintf("%s is primary on %s, so its demote callbacks are called first", unit, node)
+}
+
 func quotedName(unit string) string {
 	if short := strings.TrimSuffix(unit, ".service"); !strings.Contains(short, ".") {
 		unit = short

@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // serviceStep is what happens to a unit on one node. The plan prints it.
@@ -38,6 +39,8 @@ type serviceEffect struct {
 	// StartsAtBoot means that the unit is no longer listed, and that its links apply again.
 	StartsAtBoot bool     `json:"starts_at_boot,omitempty"`
 	Warnings     []string `json:"warnings,omitempty"`
+	// Demotes means that its demote callbacks are called before its stop.
+	Demotes bool `json:"demotes,omitempty"`
 }
 
 // checkServices describes the changed services on this node. It refuses a unit that the node would need and cannot start.
@@ -144,6 +147,7 @@ func effectOf(c *configchange.Service, status *levels.Status) serviceEffect {
 		effect.Step = serviceStarts
 	case c.IsActive:
 		effect.Step = serviceStops
+		effect.Demotes = status != nil && len(machine.DemoteCallbacks(&status.View, c.Unit)) > 0
 		if len(c.Dependents) > 0 {
 			effect.Warnings = append(effect.Warnings, "its stop also stops "+strings.Join(c.Dependents, ", "))
 		}
@@ -163,6 +167,7 @@ type servicePlan struct {
 	unit     string
 	nodesOf  map[serviceStep][]levels.NodeID
 	atBoot   []levels.NodeID
+	demoting []levels.NodeID
 	warnings []string
 	warnedBy map[string][]levels.NodeID
 }
@@ -187,6 +192,9 @@ func (p *servicePlan) add(node levels.NodeID, effect serviceEffect) {
 	if effect.StartsAtBoot {
 		p.atBoot = append(p.atBoot, node)
 	}
+	if effect.Demotes {
+		p.demoting = append(p.demoting, node)
+	}
 	for _, text := range effect.Warnings {
 		p.warnedBy[text] = append(p.warnedBy[text], node)
 		p.warnings = lists.AppendNew(p.warnings, text)
@@ -208,6 +216,9 @@ func (r *run) serviceLines() (steps, warnings []levels.ConfigStep, isDisruptive 
 			steps = append(steps, levels.ConfigStep{Kind: kind, Text: p.summary()})
 		} else {
 			warnings = append(warnings, warningStep(kind, p.summary()))
+		}
+		if len(p.demoting) > 0 {
+			steps = append(steps, plainSteps(serviceunit.DemoteStep(p.unit, sortedNames(p.demoting)))...)
 		}
 		if len(p.atBoot) > 0 {
 			warnings = append(warnings, warningStep(agreed.StepStartsAtBoot, fmt.Sprintf("%s is enabled on %s, and starts there at the next boot "+

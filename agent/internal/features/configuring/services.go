@@ -9,6 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
@@ -29,22 +30,28 @@ func (f *Feature) stopServices(ctx context.Context, now, next *config.Config) er
 		defer f.reportInterruption(ctx, false)
 	}
 	f.noteAwaited(ctx, changes)
-	byRank := map[levels.Level][]string{}
+	var units []string
+	byRank := map[int][]string{}
 	for _, change := range changes {
-		if rank := change.Level; !change.IsWanted && change.IsActive {
-			if rank == levels.Last {
-				rank = levels.MaxLevel + 1
-			}
-			byRank[rank] = append(byRank[rank], change.Unit)
+		if !change.IsWanted && change.IsActive && !f.runsInOtherGroup(change.Unit) {
+			units = append(units, change.Unit)
+			byRank[change.Level.Rank()] = append(byRank[change.Level.Rank()], change.Unit)
 		}
 	}
-	for rank := levels.MaxLevel + 1; rank >= 0; rank-- {
-		if err := f.stopRemoved(ctx, resync.Union(byRank[rank])); err != nil {
-			return err
-		}
+	view, err := tasks.Get(ctx, f.Tasks, func() *levels.View { return f.Levels.View() })
+	if err != nil {
+		return fmt.Errorf("reload: change the services: %w", err)
 	}
 
-	return nil
+	return configchange.EndDemoted(ctx, f.Host, view, units, false, func() error {
+		for rank := levels.Last.Rank(); rank >= 0; rank-- {
+			if err := f.stopRemoved(ctx, resync.Union(byRank[rank])); err != nil {
+				return err
+			}
+		}
+
+		return nil
+	})
 }
 
 func (f *Feature) reportInterruption(ctx context.Context, isActive bool) {

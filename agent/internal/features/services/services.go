@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
@@ -104,7 +105,7 @@ func (f *Feature) begin(requester context.Context, request startRequest, reply c
 	do := f.start
 	switch {
 	case f.View.Run != nil && (isRunning || !isWanted), f.View.Syncing, f.Facts.Restarting != "", f.Facts.IsReloading.Load():
-		reply <- fmt.Errorf("%w: %s is starting or stopping units; repeat the command when that has ended", levels.ErrBusy, f.Self())
+		reply <- f.busyError()
 
 		return
 	case !isWanted:
@@ -122,24 +123,30 @@ func (f *Feature) begin(requester context.Context, request startRequest, reply c
 		return
 	case isRunning:
 		what = "restart"
-		do = f.restart
+		view := f.Levels.View()
+		do = func(ctx context.Context, unit string) error { return f.restart(ctx, view, unit) }
 		f.Facts.Restarting = request.Unit
 		f.Push(machine.InterruptionObserved{Active: true, Units: []string{request.Unit}})
 	}
 	f.LogRun(requester, what+" of a unit", "unit", request.Unit)
 	f.Journal.Note(f.logEntry(requester, f.Self(), request))
-	f.Tasks.Go(func(ctx context.Context) {
-		ctx, cancel := context.WithTimeout(ctx, f.Units.TaskTimeout())
-		defer cancel()
-		reply <- do(ctx, request.Unit)
-	})
+	f.Tasks.Go(func(ctx context.Context) { reply <- do(ctx, request.Unit) })
 }
 
 // restart leaves the order to systemd. To the levels it is a restart by systemctl: no fault, unless the unit fails. The checks of the
 // unit rest meanwhile, so that their next verdict is on the new process.
-func (f *Feature) restart(ctx context.Context, unit string) error {
-	err := f.Units.Port.Restart(ctx, unit)
-	_ = f.ReadUnits(ctx) // else the next resync shows the result
+func (f *Feature) restart(ctx context.Context, view *levels.View, unit string) error {
+	err := configchange.EndDemoted(ctx, f.Host, view, []string{unit}, true, func() error {
+		ctx, cancel := context.WithTimeout(ctx, f.Units.TaskTimeout())
+		defer cancel()
+		if err := f.Tasks.Try(ctx, f.requireNoRun); err != nil { // the restart would cut the demote of that run short
+			return err
+		}
+		err := f.Units.Port.Restart(ctx, unit)
+		_ = f.ReadUnits(ctx) // else the next resync shows the result
+
+		return err
+	})
 
 	return cmp.Or(f.Tasks.Do(context.WithoutCancel(ctx), func() {
 		f.Facts.Restarting = ""
@@ -147,8 +154,22 @@ func (f *Feature) restart(ctx context.Context, unit string) error {
 	}), err)
 }
 
+func (f *Feature) requireNoRun() error {
+	if f.View.Run != nil {
+		return f.busyError()
+	}
+
+	return nil
+}
+
+func (f *Feature) busyError() error {
+	return fmt.Errorf("%w: %s is starting or stopping units; repeat the command when that has ended", levels.ErrBusy, f.Self())
+}
+
 // start returns when the levels have tried to start the unit. The status has the result.
 func (f *Feature) start(ctx context.Context, unit string) error {
+	ctx, cancel := context.WithTimeout(ctx, f.Units.TaskTimeout())
+	defer cancel()
 	if _, err := f.Ask(ctx, core.Request{Event: machine.SyncRequested{Unit: unit, EvenIfSkipped: true}}); err != nil {
 		return err
 	}

@@ -136,7 +136,7 @@ func (p *checkPart) updateOrder(check *trackedCheck) {
 	unit := check.order.Check.Unit
 	hasStartPeriod := settings.Recovery.Checks[check.order.Check.Name].HasStartPeriod
 	isCompared := mustRun && !hasStartPeriod && p.Levels.RunsOnAllNodes(unit)
-	if isResting := isMember && unit == p.Facts.Restarting; isResting != check.isResting {
+	if isResting := isMember && (unit == p.Facts.Restarting || p.Levels.IsEnding(unit)); isResting != check.isResting {
 		check.isResting = isResting
 		check.order.ID = 0
 		check.result = checkwire.Result{}

@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // busyNodeTimeout limits the wait for a node that is starting or stopping other units.
@@ -31,8 +32,8 @@ func serviceRestartCommand(a *cli.App) *cobra.Command {
 		Use:   "restart UNIT",
 		Short: "Restart a service where it runs, without a failover",
 		Long: "Restart a service where it runs, and wait until its checks pass. If it runs on several nodes, " +
-			"they take turns, the master last, and the first failure ends the command. A unit that does " +
-			"not start again has failed like any other, so the cluster may fail over at once.",
+			"they take turns, the master last, and the first failure ends the command. A primary gets its demote " +
+			"callbacks first. A unit that does not start again has failed like any other, so the cluster may fail over at once.",
 		Example: "  cssc service restart nginx\n  cssc service restart haproxy --node n2",
 
 		ValidArgsFunction: completeServices(a),
@@ -141,6 +142,9 @@ func (c serviceControl) run(ctx context.Context) error {
 				levels.PlanWarning + "if it does not start again, the cluster may then fail over",
 			}
 		}
+		if last := nodes[len(nodes)-1]; c.isRestart && c.isPrimaryOn(ctx, agent, last) {
+			document.Plan = slices.Insert(document.Plan, 1, serviceunit.DemoteStep(c.unit, string(last)))
+		}
 		var notDone []string
 		if len(away) > 0 {
 			notDone = []string{levels.PlanWarning + "not done on " + diagnose.JoinNodes(away, ", ") + ", which cannot be reached"}
@@ -163,6 +167,13 @@ func (c serviceControl) run(ctx context.Context) error {
 		return c.PrintResult(document, "%s%s\n", c.PlanText("", notDone),
 			c.DoneLine(fmt.Sprintf("%s %s on %s", c.unit, verb, diagnose.JoinNodes(nodes, ", "))))
 	})
+}
+
+// isPrimaryOn is only for the plan. If the node does not answer, the restart reports that.
+func (c serviceControl) isPrimaryOn(ctx context.Context, agent *cli.Agent, node levels.NodeID) bool {
+	status, err := agent.NodeStatus(ctx, string(node))
+
+	return err == nil && len(machine.DemoteCallbacks(&status.View, c.unit)) > 0
 }
 
 func (c serviceControl) wrap(err error) error { return fmt.Errorf("%s %s: %w", c.action, c.unit, err) }

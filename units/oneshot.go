@@ -27,6 +27,8 @@ func (s *System) OneshotObstacle(ctx context.Context, service string) (string, e
 		return "has the load state " + state, nil
 	case found.Text("Type") != "oneshot":
 		return "is no service with Type=oneshot, so its end would not be known", nil
+	case cmp.Or(found.Text("Restart"), "no") != "no": // the receipt ends with the first attempt, and systemd forgets a later success
+		return "has Restart=" + found.Text("Restart") + ", so its result would not be known; repeat the command in ExecStart= instead", nil
 	case refuses:
 		return "has RefuseManualStart=yes", nil
 	case found.Text("ActiveState") == "activating":

@@ -328,7 +328,8 @@ on /run/cssc/cssc-service-start.
 # ROLE AND MASTER IN THE ENVIRONMENT
 
 The agent keeps /run/cssc/role.env up to date, for *EnvironmentFile=* and for shell scripts, neither of which expands anything in its
-values. Every user can read it.
+values. Every user can read it. Each value is in double quotes, as in _CSSC_ROLE="master"_. A program that parses the file itself must remove
+them.
 
 A service of a _[[group]]_ that names this file in *EnvironmentFile=* gets the values of its group. A script that opens the file itself
 must read _/run/cssc/groups/$CSSC_GROUP/role.env_ there.

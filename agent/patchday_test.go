@@ -124,6 +124,27 @@ func TestCanceledPatchDayFinishesItsNode(t *testing.T) {
 	}, withFiles, withPatchUnit)
 }
 
+func TestPatchDayThatIsGivenUpLeavesItsNodeLocked(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		m := c.beginPatchDay()
+		m.run("the unit", func() bool { return c.runsOf("n3") > 0 })
+		giveUp := machine.OperationRequested{Kind: levels.OperationRollingReboot, Cancels: true, Force: true}
+		if _, err := c.requestOn("n2", "", giveUp); err != nil {
+			t.Fatal(err)
+		}
+		if view := m.rolling(); view.Result != levels.ResultCanceled || !strings.Contains(view.Error, "still locked: n3") {
+			t.Errorf("got %+v", view)
+		}
+		time.Sleep(2 * oneshotTime)
+		if status := c.nodes["n3"].agent.Status(); status.Qualified || status.State != levels.StateUp || c.runsOf("n2") > 0 {
+			t.Errorf("n3 is %v, and unlocked: %t; n2 has run the unit %d times", status.State, status.Qualified, c.runsOf("n2"))
+		}
+		if _, err := c.requestOn("n1", "", machine.OperationRequested{Kind: levels.OperationSwitchover}); err != nil {
+			t.Error(err)
+		}
+	}, withFiles, withPatchUnit)
+}
+
 const oneshotTime = time.Minute
 
 func (f *fakeSystem) OneshotObstacle(_ context.Context, service string) (string, error) {

@@ -26,7 +26,8 @@ type OperationRequest struct {
 	Reason string
 	// CallbacksOnly is used by shutdown when systemd itself stops the units.
 	CallbacksOnly bool
-	// Unit is a oneshot service that a rolling-reboot runs on each node. Cancels ends the one in progress before its next node.
+	// Unit is a oneshot service that a rolling-reboot runs on each node. Cancels ends the one in progress before its next node,
+	// or with Force at once.
 	Unit    string
 	Cancels bool
 	// IsOfAll makes a start include the nodes that a cluster-shutdown has left down.

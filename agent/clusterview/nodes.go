@@ -355,11 +355,12 @@ func (b *builder) explain(nodes []levels.NodeView) {
 
 // showsHold reports whether the problem that the node reports comes before its other reasons. Clients know of a hold only from there.
 // A missing vote and leftovers also keep other nodes from taking over, so they count on a node that wants no role.
+// A node whose lock is held is not locked yet.
 func showsHold(node *levels.NodeView) bool {
 	kind := node.ReportedProblem().Kind
 
 	return node.Eligible && node.Qualified && mastership.BarsTakeover(kind) ||
-		kind == levels.ProblemCannotVote || kind == levels.ProblemLeftoverUnits
+		kind == levels.ProblemCannotVote || kind == levels.ProblemLeftoverUnits || kind == levels.ProblemHeld
 }
 
 // settings names the settings that differ, if they are known.

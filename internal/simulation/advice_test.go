@@ -36,10 +36,12 @@ func commandLine(step history.Step) string {
 		words = append(words, step.Words[0])
 	case "edit":
 		words[1] = "reload"
+	case "rolling-reboot":
+		words[1] = "reboot --rolling"
 	case "shutdown-all":
 		words[1] = "shutdown --all"
 	}
-	for flag := range strings.FieldsSeq("accept-data-loss back fenced for force group last-resort noboot role level start-period to witness") {
+	for flag := range strings.FieldsSeq("accept-data-loss back cancel fenced for force group last-resort noboot role level start-period to witness") {
 		if step.Has(flag) || step.Option(flag) != "" && step.Kind != "apply" {
 			words = append(words, "--"+flag)
 		}

@@ -70,7 +70,7 @@ func (s shell) operate(ctx context.Context, node levels.NodeID, request levelsma
 		for _, operation := range s.process.agent.Status().Operations {
 			switch {
 			case operation.ID != id || operation.Result == levels.ResultRunning:
-			case operation.Result == levels.ResultDone:
+			case operation.Result == levels.ResultDone, request.Cancels && operation.Result == levels.ResultCanceled:
 				return nil
 			default:
 				return fmt.Errorf("%w: %s", errFailed, operation.Error)

@@ -34,6 +34,8 @@ type Node struct {
 	LeadsGroup bool
 	// NeededFor says what else keeps a rolling reboot from the node now, or is empty.
 	NeededFor string
+	// Held says why a run of the node waits for an operator, as in "held: store failed", or is empty.
+	Held string
 	// Incarnation identifies the node's boot. It is empty if unknown.
 	Incarnation string
 	// Stale reports that the node answers directly while gossip still considers it lost. The fields

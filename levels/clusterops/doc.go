@@ -31,6 +31,7 @@
 //     keeps its term until the others have stopped, and enough voters keep voting for its majority.
 //   - A forced cluster shutdown replaces any other operation, and needs no master.
 //   - Every operation ends, unless its unit does not. A failed one lists the nodes that are done, in progress and not begun.
+//   - A forced cancellation ends a rolling reboot at once. It interrupts no item, and unlocks no node.
 //   - A rejection names the operation in progress, its node, who requested it, its age and its step.
 //   - Equal machines that take equal steps return equal results.
 //

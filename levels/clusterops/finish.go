@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -114,7 +115,9 @@ func (m *Machine) resultSummary() string {
 	}
 	add("done", func(i PlanItem) bool { return i.State == StateDone && i.endsNode() && !has(i, ItemAwait, StateFailed) })
 	add("in progress", func(i PlanItem) bool { return i.State == StateOrdered || i.State == StateAccepted })
-	add("not begun", func(i PlanItem) bool { return i.State == StateWaiting && i.endsNode() && !has(i, ItemLock, StateDone) })
+	add("not begun", func(i PlanItem) bool {
+		return i.State == StateWaiting && i.endsNode() && !has(i, ItemLock, StateAccepted) && !has(i, ItemLock, StateDone)
+	})
 	add("still locked", func(i PlanItem) bool {
 		return i.Action == ItemUnlock && i.State != StateDone && has(i, ItemLock, StateDone)
 	})
@@ -147,13 +150,19 @@ func (m *Machine) planStep() string {
 	if leftOut := m.leftOut(); leftOut != "" { // the command may lose its node before the end
 		texts = append(texts, leftOut)
 	}
+	step := strings.Join(texts, ", ")
+	if m.mayWaitLong() {
+		step += " (" + advice.GiveUpRolling + ")"
+	}
 
-	return strings.Join(texts, ", ")
+	return step
 }
 
 func (m *Machine) itemText(item *PlanItem) string {
 	node := m.cluster.node(item.Node)
 	switch {
+	case node.Alive && node.Held != "" && item.Ordered:
+		return fmt.Sprintf(advice.HeldOn, fmt.Sprintf("its %v is %s", item.Action, node.Held), item.Node)
 	case item.Action == ItemAwait && item.Reason == "":
 		return "waiting until it serves"
 	case item.Action == ItemAwait:
@@ -162,18 +171,24 @@ func (m *Machine) itemText(item *PlanItem) string {
 		return "waiting, " + item.Reason
 	case item.State == StateWaiting:
 		return "waiting"
+	case item.DemoteOnly:
+		return "stopping the services of the master"
+	case !node.Alive && item.Action == ItemReboot:
+		return fmt.Sprintf("away, waiting up to %v for its boot", m.config.Limits.RebootTimeout)
+	case !node.Alive && item.Action != ItemShutdown:
+		return fmt.Sprintf("away during its %v", item.Action)
+	case !node.Alive:
+		return "away"
 	case item.Action == ItemRun:
 		return "running " + m.plan.Unit
 	case item.Action == ItemSwitchover, item.Action == ItemLock, item.Action == ItemUnlock:
-		return item.Action.String()
-	case item.DemoteOnly:
-		return "stopping the services of the master"
-	case !node.Alive:
-		return "away"
+		return item.Action.String() + atStep(node)
 	case item.ClientsOnly:
 		return "stopping the clients of the master"
 	case node.State == levels.StateUp:
 		return "asked to stop"
+	case item.Action == ItemReboot:
+		return node.State.String() + atStep(node)
 	default:
 		return node.State.String()
 	}

@@ -156,8 +156,14 @@ func (m *Machine) cancelRolling(r machine.OperationRequested) {
 	switch {
 	case m.plan == nil || m.plan.Kind != levels.OperationRollingReboot:
 		m.result.Err = fmt.Errorf("%v: %w: none is in progress", levels.OperationRollingReboot, levels.ErrRefused)
+	case r.Force && r.DryRun:
+		m.result.Plan = []string{"end it now; a step that has begun continues, and a locked node stays locked: " + m.planText()}
+	case r.Force:
+		m.result.Number = m.plan.ID
+		m.giveUp(r.By)
 	case m.plan.isAtLastNode():
-		m.result.Err = fmt.Errorf("%v: %w: it has begun its last node, %s", levels.OperationRollingReboot, levels.ErrRefused, m.config.Self)
+		m.result.Err = fmt.Errorf("%v: %w: it has begun its last node, %s; %s",
+			levels.OperationRollingReboot, levels.ErrRefused, m.config.Self, advice.GiveUpRolling)
 	case r.DryRun:
 		m.result.Plan = []string{"finish the present step, and touch no further node: " + m.planText()}
 	default:
@@ -165,6 +171,25 @@ func (m *Machine) cancelRolling(r machine.OperationRequested) {
 		m.result.Number = m.plan.ID
 		m.dirty = true
 	}
+}
+
+// giveUp ends a rolling reboot inside a node. It sends nothing to that node, so its unit runs on, and its lock stays.
+func (m *Machine) giveUp(by string) {
+	from, _ := m.plan.group()
+	item := &m.plan.Items[from]
+	why := fmt.Sprintf("canceled by %s at %s: %s", by, item.Node, m.itemText(item))
+	if item.Action == ItemRun && item.Ordered {
+		why += ", which is not interrupted, so wait for its end"
+	}
+	m.finish(levels.ResultCanceled, why+m.plan.nextSteps(item))
+}
+
+// mayWaitLong reports whether a rolling reboot waits for something that may need an operator.
+func (m *Machine) mayWaitLong() bool {
+	from, _ := m.plan.group()
+	node := m.cluster.node(m.plan.Items[from].Node)
+
+	return m.plan.Kind == levels.OperationRollingReboot && (m.plan.CanceledBy != "" || !node.Alive || node.Held != "")
 }
 
 // isAtLastNode reports whether a cancellation would change nothing.

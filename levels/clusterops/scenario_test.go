@@ -240,6 +240,7 @@ func (s *scenarioRunner) change(node *Node, plain []string, named map[string]str
 			s.t.Fatalf("unknown node state %q", change)
 		}
 	}
+	node.Held = named["held"]
 	if text := named["role"]; text != "" {
 		role, err := levels.ParseRole(text)
 		s.must(err)

@@ -180,7 +180,7 @@ type (
 		OnlyWaits    bool `json:",omitempty"`
 		// Unit is the oneshot service that a rolling reboot runs on each node. It also marks the lock for that.
 		Unit string `json:",omitempty"`
-		// Cancels ends the rolling reboot in progress before its next node, instead of beginning one.
+		// Cancels ends the rolling reboot in progress before its next node, or with Force at once, instead of beginning one.
 		Cancels bool `json:",omitempty"`
 		// IsOfAll makes a start include the nodes that a shutdown of all has left down. The owner implements it.
 		IsOfAll bool `json:",omitempty"`

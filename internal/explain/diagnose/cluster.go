@@ -66,11 +66,23 @@ func masterProblems(status *levels.Status) []levels.Problem {
 	if status.Why != "" && isInTransition(status) {
 		return []levels.Problem{levels.NewProblem(status.WhyKind, status.Why+"; details: "+advice.Explain, advice.Explain).WithNode(status.Node)}
 	}
-	if master := FindNode(status.Nodes, status.Master); master.Alive && !master.Self && problemKind(master) == levels.ProblemHeld {
-		return []levels.Problem{advise(advice.MasterHeld, master.Node, takeover.Reported(&master).Text).WithNode(master.Node)}
+
+	return heldProblems(status)
+}
+
+// heldProblems names the other nodes whose run waits for an operator. A held lock or shutdown blocks the operations of all nodes.
+func heldProblems(status *levels.Status) (list []levels.Problem) {
+	for _, node := range status.Nodes {
+		subject := string(node.Node)
+		if node.Node == status.Master {
+			subject = "the master " + subject
+		}
+		if node.Alive && !node.Self && problemKind(node) == levels.ProblemHeld {
+			list = append(list, advise(advice.NodeHeld, subject, takeover.Reported(&node).Text, node.Node).WithNode(node.Node))
+		}
 	}
 
-	return nil
+	return list
 }
 
 // unlockCommand unlocks this node, or else another one, if locks leave no candidate. A joining node reports its own lock.

@@ -18,7 +18,7 @@ func withMaintenance(h History, seed uint64) History {
 		"0s" + forced + soon + upset,
 		"0s rolling-reboot|shutdown-all|lock|switchover master;" + soon + forced + soon + forced,
 		"0s rolling-reboot master|vice run=patch|run=patch|run=broken; 2s|5s|12s|20s|40s" + upset,
-		"0s rolling-reboot master|vice -|run=patch; 2s|12s|30s rolling-reboot master|vice cancel;",
+		"0s rolling-reboot master|vice -|run=patch; 2s|12s|30s rolling-reboot master|vice cancel -|force;",
 		"0s shutdown-all master noboot -|force; 20s start NODE all;" + soon + upset,
 	}
 

@@ -76,6 +76,9 @@ func (f *Feature) sendClusterState(now levels.Instant) {
 			Operation: state.Operation, Number: state.OperationID, Step: state.Step, Failures: state.Failures,
 			IsOutOfSync: len(view.OutOfSync) > 0, HasReplica: view.HasReplica, IsWitness: view.Witness,
 		}
+		if problem := view.ReportedProblem(); problem.Kind == levels.ProblemHeld {
+			node.Held = problem.Text
+		}
 		if view.Self {
 			operation := inProgress(f.View)
 			node.Incarnation = f.Incarnation

@@ -199,6 +199,9 @@ func (f *Feature) OwnText() string {
 	if plan, isRunning := lists.Find(f.clusterOps.operations(), core.IsRunning); isRunning {
 		running = plan
 	}
+	if run := f.View.Run; run != nil && run.Phase == levels.PhaseHeld && !running.Kind.OfCluster() {
+		running.Step = fmt.Sprintf(advice.HeldOn, running.Step+", which is held", f.Self())
+	}
 	age := now.Sub(running.Started)
 	if running.Kind.OfCluster() || running.ID != 0 && age < clusterOpsConfig(*c).Limits.MaxPermitAge {
 		return fmt.Sprintf("%v of %s by %s, for %v, at %s", running.Kind, c.Levels.Node, running.By, age.Round(time.Second), running.Step)

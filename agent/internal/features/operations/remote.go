@@ -62,6 +62,9 @@ func (f *Feature) forward(
 	if err != nil || operation.DryRun {
 		return 0, peer.CleanList(answer.Plan), err
 	}
+	if operation.Cancels && operation.Force && !answer.CanGiveUp {
+		return 0, nil, fmt.Errorf(advice.CannotGiveUp, operation.Kind, levels.ErrRefused, node)
+	}
 	view := levels.OperationView{
 		Kind: operation.Kind, Node: node, Mode: operation.Mode, To: operation.To, By: operation.By, Reason: operation.Reason,
 		Unit: operation.Unit,
@@ -160,6 +163,8 @@ type operationResponse struct {
 	// Incarnation is the boot in which the ID is valid.
 	Incarnation string   `json:"incarnation"`
 	Plan        []string `json:"plan,omitempty"`
+	// CanGiveUp answers a cancellation. A node of 0.7 omits it, and ignores the Force of a cancellation.
+	CanGiveUp bool `json:"can_give_up,omitempty"`
 
 	// before is what gossip showed of the node before the request. It is not sent.
 	before levels.GossipState
@@ -198,7 +203,7 @@ func (f *Feature) handleOperation(ctx context.Context, from levels.NodeID, recei
 		AwaitsMaster: received.AwaitsMaster && received.Part, Unit: received.Unit, Cancels: received.Cancels,
 	}, r)
 
-	return operationResponse{ID: id, Incarnation: f.Incarnation, Plan: plan}, err
+	return operationResponse{ID: id, Incarnation: f.Incarnation, Plan: plan, CanGiveUp: received.Cancels}, err
 }
 
 func (f *Feature) handleState(ctx context.Context, _ levels.NodeID, request stateRequest) (stateResponse, error) {

@@ -52,7 +52,7 @@ func rebootCommand(a *cli.App) *cobra.Command {
 	flags.Add(cmd, "no other node can run the master's services;\nwait for no check")
 	cmd.Flags().StringArrayVar(&run, "run", nil, "run this oneshot `UNIT` on each node before its reboot, and stop if it fails")
 	cli.SetCompletion(cmd, "run", cli.CompleteListed(a.Units.Attachable))
-	cmd.Flags().BoolVar(&wanted.Cancels, "cancel", false, "end the rolling reboot in progress before its next node")
+	cmd.Flags().BoolVar(&wanted.Cancels, "cancel", false, "end the rolling reboot in progress before its next node;\nwith --force, end it now")
 	cmd.Flags().BoolVar(&rolling, "rolling", false, "reboot every node, one at a time")
 	cmd.Flags().BoolVar(&soft, "soft-reboot", false, "restart userspace without rebooting the kernel; needs systemd 254 on every node")
 

@@ -154,7 +154,7 @@ func (l *link) session(ctx context.Context) (*session, error) {
 		case <-ctx.Done():
 			_, _, cause := l.status()
 
-			return nil, fmt.Errorf("%w: %w; still retrying, see systemctl status dbus.service", ErrNoBus, cmp.Or(cause, ctx.Err()))
+			return nil, fmt.Errorf("%w: %w; still retrying", ErrNoBus, cmp.Or(cause, ctx.Err()))
 		case <-connected:
 		}
 	}
@@ -176,7 +176,7 @@ func (l *link) connect(ctx context.Context) (*session, error) {
 	if err != nil {
 		cancel()
 
-		return nil, fmt.Errorf("connect to %s: %w", l.options.address(), err)
+		return nil, fmt.Errorf("connect to %s: %w; see systemctl status dbus.service", l.options.address(), err)
 	}
 	s := &session{
 		callSlots: make(chan struct{}, maxCallSlots), address: l.options.address(), group: l.options.Group, conn: conn, watch: watch,

@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -92,8 +93,8 @@ func (f *Feature) allowFirstRole(found systemState) {
 
 // applyLogind updates the problems with logind and the time for which it waits.
 func (s *shutdownPart) applyLogind(found systemState) {
-	s.Problems.Check("logind", levels.ProblemLogindFailed,
-		problems.Wrap(found.logindErr, "logind cannot be asked, a plain reboot would not wait for the sequences"))
+	s.Problems.SetIf(found.logindErr != nil, "logind", levels.ProblemLogindFailed,
+		fmt.Sprintf(advice.LogindSilent, problems.Text(found.logindErr)))
 	if found.logindErr != nil {
 		return
 	}

@@ -107,7 +107,7 @@ func (s shell) switchover(ctx context.Context) error {
 
 // rollingReboot with a unit may leave any node locked.
 func (s shell) rollingReboot(ctx context.Context) error {
-	request := levelsmachine.OperationRequested{Kind: levels.OperationRollingReboot, Mode: levels.ModeReboot, Cancels: s.step.Has("cancel")}
+	request := levelsmachine.OperationRequested{Kind: levels.OperationRollingReboot, Cancels: s.step.Has("cancel")}
 	s.dismissAll()
 	if name := s.step.Option("run"); name != "" {
 		request.Unit = unitOf(name)

@@ -37,6 +37,8 @@ The agent may restart at any time. Registrations and open invocations survive th
 
 The agent remembers the callbacks of a system service whose connection has ended. While the service or the bus restarts, a level waits for such a callback up to its time limit, and then the failure policy applies. So a service should not unregister when it exits. The agent forgets a callback when it is unregistered, when its service is removed or stopped on purpose, or when the restarted program does not register it within 5 s of its other callbacks.
 
+Before the master stops or restarts a service for an operator, it calls the demote callbacks of that service outside a sequence, and stays master. It first calls _org.freedesktop.DBus.Peer.Ping_ on the client; without an answer within 2 s, a callback has only 3 s. A process that is not ended after all gets its promote callbacks with flag 8, whatever its options. A service of the master that has none becomes unhealthy.
+
 The work of a canceled invocation must have ended before the component answers its next one. Otherwise a canceled promote could make it primary after its demote.
 
 A component that registers late is not called for levels that have passed; it must read Role, Term, Ready and Sequence. A vice that stays vice under a new master runs no sequence; its services can register for _master-change_ or _reconnect_.

@@ -179,6 +179,9 @@ func (g *gatherer) standing(isDamped bool) levels.Standing {
 // doubts ranks what is no fault but not known to work either, by its subject: a unit of the node that does not run, a check without a
 // verdict or with a failed last attempt, and a unit of all roles that systemd restarts.
 func (g *gatherer) doubts() map[string]levels.Handicap {
+	if len(g.Health.Units)+len(g.Checks.all)+len(g.ended) == 0 {
+		return nil
+	}
 	doubts := map[string]levels.Handicap{}
 	for _, u := range g.Health.Units {
 		if u.Outage != "" {

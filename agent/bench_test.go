@@ -90,6 +90,7 @@ func (idleUnits) Stop(context.Context, machine.StopUnits) ([]levels.Member, erro
 
 func (i idleUnits) Changed() <-chan struct{}                                     { return i.silence }
 func (idleUnits) Reloads() <-chan bool                                           { return nil }
+func (idleUnits) Starts(context.Context, []string) map[string]levels.UnitStart   { return nil }
 func (idleUnits) Active(context.Context, []string) (map[string]bool, error)      { return nil, nil }
 func (idleUnits) Reload(context.Context) error                                   { return nil }
 func (idleUnits) Lost(context.Context, []levels.Target) ([]levels.Target, error) { return nil, nil }

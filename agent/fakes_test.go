@@ -193,6 +193,8 @@ func (f *fakeUnits) Lost(_ context.Context, expected []levels.Target) ([]levels.
 	return lost, nil
 }
 
+func (*fakeUnits) Starts(context.Context, []string) map[string]levels.UnitStart { return nil }
+
 func (f *fakeUnits) Active(_ context.Context, units []string) (map[string]bool, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -194,6 +194,9 @@ func (l *loop) applyClients(found resyncResult) {
 		found.Clients.WasGuardFirst = l.Role.WasGuardFirst()
 		l.Push(found.Clients)
 	}
+	if l.Levels.HasClosedClients() {
+		l.Resync.Within(resync.BusyInterval)
+	}
 }
 
 // sameEnded compares the ended units with those of the view, which lists a unit once for each target. The ignored ones do not count.

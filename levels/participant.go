@@ -33,6 +33,8 @@ type Registration struct {
 	CatchUp bool `json:"catch_up,omitempty"`
 	// NoCatchUp refuses even the calls that make a master, which a late program gets by default.
 	NoCatchUp bool `json:"no_catch_up,omitempty"`
+	// MakesMaster is set by the machine in a callback for init whose component also has one for promote or demote.
+	MakesMaster bool `json:"makes_master,omitempty"`
 	// IsPrimary asks, with a level of promote, for all calls of a primary: at that level of init or promote when the node becomes master,
 	// and at the mirror level of demote when it ceases to be. The machine makes three registrations of it.
 	IsPrimary bool `json:"primary,omitempty"`
@@ -44,6 +46,14 @@ type Registration struct {
 	EndsWithUnit bool `json:"ends_with_unit,omitempty"`
 	// PID is the process of the client, or 0 if that is unknown. It tells a program that has reconnected from one that has restarted.
 	PID uint32 `json:"pid,omitempty"`
+	// Since is when the machine has added it.
+	Since Instant `json:"since,omitempty"`
+}
+
+// UnitStart describes the last start of a program's unit.
+type UnitStart struct {
+	At        Instant `json:"at,omitempty"`
+	IsOneshot bool    `json:"oneshot,omitempty"`
 }
 
 // Outcome is the result of one participant of a level. The zero value is waiting.

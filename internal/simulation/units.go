@@ -329,6 +329,19 @@ func (f unitsPort) Active(_ context.Context, names []string) (map[string]bool, e
 	})
 }
 
+func (f unitsPort) Starts(_ context.Context, names []string) map[string]levels.UnitStart {
+	starts, _ := read(f.p, func() map[string]levels.UnitStart {
+		found := map[string]levels.UnitStart{}
+		for _, name := range names {
+			found[name] = levels.UnitStart{At: levels.Instant(f.p.uptime()).Add(f.p.systemd.load(name).startedAt - f.p.world.now())}
+		}
+
+		return found
+	})
+
+	return starts
+}
+
 func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, error) {
 	return read(f.p, func() (ended []levels.Member) {
 		f.p.systemd.isWatched = true

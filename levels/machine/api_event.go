@@ -309,6 +309,8 @@ type ClientUnitsObserved struct {
 	Units []string
 	// Ended are those that are not active, as in MembersEnded.
 	Ended []levels.Member `json:",omitempty"`
+	// Starts lacks the units that systemd has not described.
+	Starts map[string]levels.UnitStart `json:",omitempty"`
 	// EndedByGuard are the primaries that still ran when the guard last ended a mastership.
 	EndedByGuard []string `json:",omitempty"`
 	// WasGuardFirst means that the agent was stalled then, and so has ended none of the others itself.

@@ -1,10 +1,12 @@
 package machine
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
@@ -22,7 +24,7 @@ import (
 //	           catching up (CatchUps), or only reported (Missed) ──its call succeeds, or the role changes──▶ registered
 //
 // Beside that, a program with a demote callback is a primary (Undemoted) from the election of its node until that callback has succeeded.
-// One that the node has ended for it returns as a standby (Returning).
+// One that the node has ended for it returns as a standby (Returning), and may owe that callback.
 //
 // The files that begin with "callback" have its methods, which see neither the machine nor a run.
 type callbacks struct {
@@ -90,6 +92,7 @@ type runPoint struct {
 
 	// to is the role to which it leads.
 	to           levels.Role
+	started      levels.Instant
 	isCancelling bool
 	// lateStops are its stops after the mirror level, and index is that of its level.
 	lateStops []plannedStop
@@ -122,6 +125,10 @@ type callbackState struct {
 	Registering map[levels.ClientID]levels.Instant `json:"registering,omitempty"`
 	// Undemoted are the demote callbacks that have not succeeded since this node became master.
 	Undemoted []levels.Registration `json:"undemoted,omitempty"`
+	// Demoting are those of the running demote that would be owed if their program ended.
+	Demoting []levels.Registration `json:"demoting,omitempty"`
+	// Unanswered is the last call of each client that has exceeded its limit, unless the client has answered since.
+	Unanswered map[levels.ClientID]unansweredCall `json:"unanswered,omitempty"`
 	// Stopped are the units that are ending or have ended without those callbacks. The demote makes sure that they have no process left.
 	Stopped []string `json:"stopped,omitempty"`
 	// Returning are the units to start again if they turn out to be down. Start is such a start in progress.
@@ -142,6 +149,10 @@ func (s *callbackState) clone() callbackState {
 		Undemoted: slices.Concat(s.Undemoted), Returning: slices.Concat(s.Returning), Start: clone(s.Start),
 		Stopped: slices.Concat(s.Stopped), Restarted: slices.Concat(s.Restarted), Restarting: slices.Concat(s.Restarting),
 		Ending: slices.Concat(s.Ending),
+		Demoting: slices.Concat(s.Demoting),
+	}
+	if len(s.Unanswered) > 0 {
+		copied.Unanswered = maps.Clone(s.Unanswered)
 	}
 	if len(s.Registering) > 0 {
 		copied.Registering = maps.Clone(s.Registering)
@@ -208,6 +219,7 @@ func (t *tracker) trackRegistration(r *levels.Registration, hasSucceeded bool) {
 			t.noteDemoted(keyOf(r))
 		}
 	}
+	t.noteRoleCallbacks(r)
 	t.noteRestarting(func(unit string) bool { return unit == r.Unit }, nil)
 	t.noteReturn(r)
 	t.notePrimary(r, wasAbsent)
@@ -240,17 +252,18 @@ func (s *callbacks) uselessUnits() map[string]bool {
 }
 
 // wake returns the earliest deadline of the tracking, or 0.
-func (s *callbacks) wake() (at levels.Instant) {
-	for i := range s.Absent {
-		at = at.Earlier(s.Absent[i].Until)
+func (t *tracker) wake() levels.Instant {
+	at := t.restartWaitEnd()
+	for i := range t.Absent {
+		at = at.Earlier(t.Absent[i].Until)
 	}
-	for i := range s.CatchUps {
-		at = at.Earlier(s.CatchUps[i].RetryAt)
+	for i := range t.CatchUps {
+		at = at.Earlier(t.CatchUps[i].RetryAt)
 	}
-	for i := range s.Ending {
-		at = at.Earlier(s.Ending[i].Until)
+	for i := range t.Ending {
+		at = at.Earlier(t.Ending[i].Until)
 	}
-	for _, until := range s.Registering {
+	for _, until := range t.Registering {
 		at = at.Earlier(until)
 	}
 
@@ -277,8 +290,13 @@ func (t *tracker) unreadyComponents(hasEnded func(unit string) bool) (members []
 		members = append(members, member)
 	}
 	for i := range t.CatchUps {
-		if c := &t.CatchUps[i]; c.Failure != "" {
+		switch c := &t.CatchUps[i]; {
+		case c.Failure != "":
 			add(&c.Registration, levels.OutcomeFailed, c.Failure)
+		case c.isOwed():
+			add(&c.Registration, levels.OutcomeWaiting, fmt.Sprintf(advice.CallbackOwed, "is owed"))
+		case c.IsGated:
+			add(&c.Registration, levels.OutcomeWaiting, reasonGated)
 		}
 	}
 	for i := range t.Absent {
@@ -286,7 +304,7 @@ func (t *tracker) unreadyComponents(hasEnded func(unit string) bool) (members []
 		case !a.CatchUp && !servesRole(&a.Registration):
 		case a.IsOverdue && t.mustReturn(a):
 			add(&a.Registration, levels.OutcomeFailed, overdueReason(a))
-		case !a.IsOverdue && !a.HasLostBus && (a.CatchUp || t.mustReturn(a)):
+		case !a.IsOverdue && !a.HasLostBus && (catchesUp(&a.Registration, t.role) || t.mustReturn(a)):
 			add(&a.Registration, levels.OutcomeWaiting, reasonAbsent)
 		}
 	}

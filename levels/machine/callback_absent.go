@@ -3,6 +3,7 @@ package machine
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -12,7 +13,10 @@ import (
 )
 
 // The callbacks of a service are remembered when its connection ends, and their levels wait for it. The state of its unit tells whether it
-// will come back: one that was stopped on purpose is forgotten.
+// will come back: one that was stopped on purpose is forgotten, and so is one that runs on without a restart.
+
+// exitTime is how long a unit may outlast a connection that its exit has closed.
+const exitTime = time.Second
 
 const reasonAbsent = "it has not registered again"
 
@@ -24,6 +28,8 @@ type absentCallback struct {
 	HasLostBus bool `json:"lost_bus,omitempty"`
 	// WasUnwatched means that the connection ended while no agent ran, so perhaps with the bus.
 	WasUnwatched bool `json:"unwatched,omitempty"`
+	// ClosedAt is when the program itself has ended the connection. It is 0 once its unit has been seen to end.
+	ClosedAt levels.Instant `json:"closed_at,omitempty"`
 	// Failure is why its unit is down, if systemd does not restart it.
 	Failure string `json:"failure,omitempty"`
 	// IsReplaced means that its unit has registered other callbacks since, as a new version with other levels would.
@@ -63,6 +69,9 @@ func (t *tracker) mustReturn(a *absentCallback) bool {
 func (t *tracker) rememberClients(hasEnded func(levels.Registration) bool, hasLostBus, wasUnwatched bool) {
 	for _, r := range t.Registrations {
 		a := absentCallback{Registration: r, HasLostBus: hasLostBus, WasUnwatched: wasUnwatched, Until: t.now.Add(recovery.BlockedDelay)}
+		if !hasLostBus && !wasUnwatched && r.Caller == "" { // a named unit stays primary without its script
+			a.ClosedAt = t.now
+		}
 		switch {
 		case !hasEnded(r), !isTracked(&r):
 		case !a.HasLostBus && !isOwnService(r.Unit), len(t.Absent) >= t.config.MaxRegistrations:
@@ -159,8 +168,15 @@ func (t *tracker) observeUnits(ev ClientUnitsObserved, ended map[string]clientEn
 		a := &t.Absent[i]
 		switch member, hasEnded := ended[a.Unit]; {
 		case !slices.Contains(ev.Units, a.Unit), slices.Contains(t.Returning, a.Unit):
+		case a.ClosedAt != 0 && runsOn(a, ev.Starts[a.Unit], member, hasEnded):
+			if t.now >= a.ClosedAt.Add(exitTime) {
+				t.forgetCallback(keyOf(&a.Registration))
+			}
 		case hasEnded:
+			a.ClosedAt = 0
 			t.noteEndedClient(a, member, wasStopped)
+		case a.ClosedAt != 0:
+			a.ClosedAt = 0
 		case a.Until == 0 && !a.IsOverdue:
 			a.Failure = ""
 			a.Until = t.returnDeadline()
@@ -169,6 +185,13 @@ func (t *tracker) observeUnits(ev ClientUnitsObserved, ended map[string]clientEn
 	t.noteStoppingPrimaries(ev.Units, ended)
 
 	return wasStopped
+}
+
+// runsOn reports whether the unit is still in the invocation in which the callback was registered. A oneshot job is never active.
+func runsOn(a *absentCallback, start levels.UnitStart, member clientEnd, hasEnded bool) bool {
+	isAtWork := start.IsOneshot && member.Outcome == levels.OutcomeWaiting && !member.IsStopping
+
+	return start.At != 0 && start.At <= a.Since && (!hasEnded || isAtWork)
 }
 
 func (t *tracker) noteEndedClient(a *absentCallback, member clientEnd, wasStopped map[string]bool) {

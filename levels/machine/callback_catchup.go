@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,9 +13,13 @@ import (
 )
 
 // A program that registers late has missed the calls that led to the node's role: those of init, and then those of promote or disqualify.
-// With Registration.CatchUp it gets them level by level, as calls that belong to no run. Without it they are only reported.
+// It gets them as calls that belong to no run, in the order that callback_order.go describes. By default those are only the calls that make
+// a master; Registration.CatchUp asks for all. The others are only reported.
 
-const reasonCatchingUp = "it is catching up with the role of the node"
+const (
+	reasonCatchingUp = "it is catching up with the role of the node"
+	reasonGated      = "it gets its init when a master has reached the level below"
+)
 
 // registrationPause is the time without a registration after which a program has made its last one.
 const registrationPause = 200 * time.Millisecond
@@ -29,30 +32,58 @@ type catchUp struct {
 	Failure  string         `json:"failure,omitempty"`
 	Attempts int            `json:"attempts,omitempty"`
 	RetryAt  levels.Instant `json:"retry_at,omitempty"`
+	// IsGated means that it waits for the master.
+	IsGated bool `json:"gated,omitempty"`
 }
 
-// order is above 0, and puts init before the sequence of the role.
-func (c *catchUp) order() int {
-	return int(c.Position.Sequence)*(levels.Last.Rank()+1) + c.Position.Level.Rank()
+// catchesUp reports whether a callback that has missed its level on the way to the role is called all the same.
+func catchesUp(r *levels.Registration, role levels.Role) bool {
+	makesMaster := role == levels.RoleMaster && (r.Position.Sequence == levels.Promote || r.MakesMaster)
+
+	return r.CatchUp || makesMaster && !r.NoCatchUp
+}
+
+// nextRole returns the role that the node has, or to which its run leads.
+func (t *tracker) nextRole() levels.Role {
+	if t.run.exists() {
+		return t.run.to
+	}
+
+	return t.role
+}
+
+// noteRoleCallbacks sets MakesMaster in a new registration, or in the earlier ones of its component, which then catch up.
+func (t *tracker) noteRoleCallbacks(r *levels.Registration) {
+	for other := range t.knownCallbacks() {
+		switch {
+		case other.Component != r.Component:
+		case r.Position.Sequence == levels.Init && servesRole(other):
+			r.MakesMaster = true
+		case other.Position.Sequence == levels.Init && servesRole(r) && !other.MakesMaster:
+			other.MakesMaster = true
+			isMissed := func(c levels.MissedCallback) bool { return registrationKey{c.Component, c.Position} == keyOf(other) }
+			if catchesUp(other, t.nextRole()) && slices.ContainsFunc(t.Missed, isMissed) {
+				t.forgetMissed(keyOf(other))
+				t.miss(other, advice.CallbackLate)
+			}
+		}
+	}
 }
 
 // hasPassed reports whether the level of a new registration lies on the way to the node's present role, and will not call it.
 func (t *tracker) hasPassed(r *levels.Registration, hasSucceeded bool) bool {
 	run := t.run
-	role := t.role
+	role := t.nextRole()
 	sequence := r.Position.Sequence
-	if run.exists() {
-		role = run.to
-	}
 	switch {
-	case sequence != levels.Init && sequence != levels.Promote && sequence != levels.Disqualify:
+	case sequence != levels.Init && sequence != levels.Promote && sequence != levels.Disqualify, !concerns(r, t.role, role):
 		return false
 	case run.Sequence == sequence:
 		return r.Position.Level.Rank() < run.Level.Rank() || r.Position == run.Position && hasSucceeded
 	default:
 		leadsToRole := sequence == levels.Promote && role.Leads() || sequence == levels.Disqualify && role == levels.RoleOffline
 
-		return t.isReady && (sequence == levels.Init || leadsToRole)
+		return t.isReady && (sequence == levels.Init && !r.IsPrimary || leadsToRole) // one promote is all that a primary needs
 	}
 }
 
@@ -65,11 +96,12 @@ func (t *tracker) noteLateStart(r *levels.Registration, wasAbsent, isLate bool) 
 	if isLate && (r.CatchUp || r.Position.Sequence != levels.Init || !isStartedByPromote) {
 		t.miss(r, advice.CallbackLate)
 	}
-	if r.CatchUp && (wasAbsent || isLate && !isStartedByPromote) && !slices.Contains(t.Restarted, r.Component) {
+	isReplayed := catchesUp(r, t.nextRole())
+	if isReplayed && (wasAbsent || isLate && !isStartedByPromote) && !slices.Contains(t.Restarted, r.Component) {
 		t.Restarted = append(t.Restarted, r.Component)
 	}
 	mayLackLower := run.exists() && (wasAbsent || run.Position == r.Position) && run.Position != levels.Position{Sequence: levels.Init}
-	if _, isRegistering := t.Registering[r.Client]; isRegistering || r.CatchUp && (isLate || mayLackLower) {
+	if _, isRegistering := t.Registering[r.Client]; isRegistering || isReplayed && isLate || r.CatchUp && mayLackLower {
 		if t.Registering == nil {
 			t.Registering = map[levels.ClientID]levels.Instant{}
 		}
@@ -101,7 +133,8 @@ func (t *tracker) retryFailed(r *levels.Registration, reason string) {
 }
 
 func (t *tracker) miss(r *levels.Registration, reason string) {
-	if r.CatchUp && slices.Contains([]levels.Sequence{levels.Init, levels.Promote, levels.Disqualify}, r.Position.Sequence) {
+	leadsToRole := slices.Contains([]levels.Sequence{levels.Init, levels.Promote, levels.Disqualify}, r.Position.Sequence)
+	if leadsToRole && catchesUp(r, t.nextRole()) {
 		t.CatchUps = append(t.CatchUps, catchUp{Registration: *r})
 
 		return
@@ -115,9 +148,10 @@ func (s *callbacks) forgetMissed(key registrationKey) {
 	s.dropMissed(func(other registrationKey) bool { return other == key })
 }
 
+// dropMissed leaves the debts, which outlast their process.
 func (s *callbacks) dropMissed(matches func(registrationKey) bool) {
 	s.Missed = slices.DeleteFunc(s.Missed, func(c levels.MissedCallback) bool { return matches(registrationKey{c.Component, c.Position}) })
-	s.CatchUps = slices.DeleteFunc(s.CatchUps, func(c catchUp) bool { return matches(keyOf(&c.Registration)) })
+	s.CatchUps = slices.DeleteFunc(s.CatchUps, func(c catchUp) bool { return !c.isOwed() && matches(keyOf(&c.Registration)) })
 }
 
 // outdateCatchUps cancels the calls for the role that a new run ends. Those of init are still due, with the next role.
@@ -128,6 +162,7 @@ func (t *tracker) outdateCatchUps(subscribers []levels.ClientID) {
 		}
 		t.CatchUps[i] = catchUp{Registration: c.Registration}
 	}
+	t.CatchUps = slices.DeleteFunc(t.CatchUps, func(c catchUp) bool { return c.IsPrimary && !c.isOwed() })
 	t.dropMissed(func(key registrationKey) bool {
 		return key.position.Sequence != levels.Init || t.run.Sequence == levels.Init || t.run.Sequence == levels.Shut
 	})
@@ -147,48 +182,20 @@ func (t *tracker) refreshCatchUps() {
 	}
 }
 
-// holdsOthers reports whether the higher levels of other programs wait for the call.
-func (t *tracker) holdsOthers(c *catchUp) bool {
-	return c.ID != 0 && t.catchUpFailure(c.Client) == "" && !t.config.isOptionalCallback(&c.Registration)
+// forgetRestarted follows each step. Between runs, a process that has caught up has a complete role.
+func (t *tracker) forgetRestarted() {
+	t.Restarted = slices.DeleteFunc(t.Restarted, func(name string) bool {
+		return !t.run.exists() && !slices.ContainsFunc(t.CatchUps, func(c catchUp) bool { return c.Component == name })
+	})
 }
 
-// beginCatchUps returns the registrations to call now: those of the lowest level that is due. open are the calls in progress.
-func (t *tracker) beginCatchUps(open []MasterCall) (due []levels.RegistrationID) {
-	hasRole := !t.run.exists() && t.nodeState == levels.StateUp || t.run.startsServices() && !t.run.isCancelling
-	if !t.run.exists() {
-		t.Restarted = slices.DeleteFunc(t.Restarted, func(name string) bool {
-			return !slices.ContainsFunc(t.CatchUps, func(c catchUp) bool { return c.Component == name })
-		})
-	}
-	if len(t.CatchUps) == 0 || !hasRole {
-		return nil
-	}
-	slices.SortStableFunc(t.CatchUps, func(a, b catchUp) int { return cmp.Compare(a.order(), b.order()) })
-	isBusy := map[levels.ClientID]bool{}
-	for i := range open {
-		if call := &open[i]; call.CatchUp {
-			isBusy[call.Registration.Client] = true
+// retryInit follows a promote. A call of init that has failed during it may have needed the master, so it counts only if it fails again.
+func (s *callbacks) retryInit() {
+	for i, c := range s.CatchUps {
+		if c.Position.Sequence == levels.Init && c.Failure != "" {
+			s.CatchUps[i] = catchUp{Registration: c.Registration}
 		}
 	}
-	lowest := 0
-	lowestOf := map[levels.ClientID]int{}
-	for i := range t.CatchUps {
-		c := &t.CatchUps[i]
-		if lowest != 0 && c.order() > lowest {
-			break
-		}
-		lowestOf[c.Client] = cmp.Or(lowestOf[c.Client], c.order())
-		if lowest == 0 && t.holdsOthers(c) {
-			lowest = c.order()
-		}
-		isDelayed := c.RetryAt != 0 || t.Registering[c.Client] != 0 || isBusy[c.Client] || t.awaitsEnd(&c.Registration)
-		if c.ID != 0 && c.order() == lowestOf[c.Client] && !isDelayed {
-			c.Attempts++
-			due = append(due, c.ID)
-		}
-	}
-
-	return due
 }
 
 // endCatchUp applies the result of a call, which has failed unless the reason is empty.
@@ -197,11 +204,14 @@ func (t *tracker) endCatchUp(call *MasterCall, reason string) {
 		return
 	}
 	if reason == "" {
-		t.forgetMissed(keyOf(&call.Registration))
+		t.CatchUps = slices.DeleteFunc(t.CatchUps, func(c catchUp) bool { return keyOf(&c.Registration) == keyOf(&call.Registration) })
 	}
 	for i := range t.CatchUps {
 		if c := &t.CatchUps[i]; keyOf(&c.Registration) == keyOf(&call.Registration) {
 			c.Failure = fmt.Sprintf("its catch-up failed at %v: %s", c.Position, reason)
+			if c.isOwed() {
+				c.Failure = fmt.Sprintf(advice.CallbackOwed, "has failed: "+reason)
+			}
 			c.RetryAt = t.now.Add(recovery.Doubling(c.Attempts, firstRetryDelay, maxRetryDelay))
 		}
 	}
@@ -209,7 +219,7 @@ func (t *tracker) endCatchUp(call *MasterCall, reason string) {
 
 // isCatchUp reports whether a call of the run says so. A process that has started during a change of role may lack its data too.
 func (s *callbacks) isCatchUp(r *levels.Registration) bool {
-	return r.CatchUp && r.Position.Sequence == levels.Promote && slices.Contains(s.Restarted, r.Component)
+	return !r.NoCatchUp && r.Position.Sequence == levels.Promote && slices.Contains(s.Restarted, r.Component)
 }
 
 // mustCatchUp reports whether the call of the running level must wait for lower ones of the same program.
@@ -222,17 +232,6 @@ func (s *callbacks) catchUpFailure(client levels.ClientID) string {
 	for i := range s.CatchUps {
 		if c := &s.CatchUps[i]; c.Failure != "" && c.Client == client {
 			return c.Failure
-		}
-	}
-
-	return ""
-}
-
-// catchUpReason says for which component the next stage of init or promote waits, or returns "".
-func (t *tracker) catchUpReason() string {
-	for i := range t.CatchUps {
-		if c := &t.CatchUps[i]; t.run.startsServices() && t.holdsOthers(c) {
-			return fmt.Sprintf("component %s is catching up", c.Component)
 		}
 	}
 

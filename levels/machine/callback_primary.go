@@ -28,6 +28,7 @@ func (s *callbacks) noteDemoteAnswered(r *levels.Registration) {
 	s.noteDemoted(keyOf(r))
 	if r.Position.Sequence == levels.Demote {
 		s.forgetStopped(r.Unit)
+		s.settleDebt(keyOf(r))
 	}
 }
 
@@ -99,6 +100,9 @@ func (t *tracker) primariesOf(matches func(levels.Level) bool) (units []string) 
 		case t.mayEnd(r):
 			decided = r.Unit
 			units = append(units, r.Unit)
+			if isOwnService(r.Caller) { // a promote of its script could reach the unit after a restart
+				units = append(units, r.Caller)
+			}
 		case !isOwnService(r.Unit):
 			decided = r.Unit
 		}

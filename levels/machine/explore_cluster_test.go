@@ -25,7 +25,7 @@ func acrossSwitchover(at newRegistration) exploreCase {
 			OperationRequested{Kind: levels.OperationSwitchover, By: "uid 0"},
 		},
 		budgets: map[string]int{
-			"time": 1, "taken": 1, "ready": 1, "elsewhere": 1, "back": 1, "gone": 1,
+			"time": 2, "taken": 1, "ready": 1, "elsewhere": 1, "back": 1, "gone": 1,
 		},
 		extra: map[string]Event{
 			"taken":     RoleChanged{Role: levels.RoleVice, Term: 2, Master: "n2", Vice: "n1"},

@@ -20,7 +20,7 @@ func TestRandomHistoriesOfCallbackServices(t *testing.T) {
 		for range 50 {
 			h.serviceEvent()
 			h.step(Ticked{})
-			if at := h.machine.callbacks.wake(); at != 0 && at <= h.now {
+			if at := h.machine.tracker().wake(); at != 0 && at <= h.now {
 				h.fatal("a deadline has passed without effect")
 			}
 			for _, call := range h.machine.View().Pending {
@@ -40,7 +40,8 @@ func (r *randomHistory) serviceEvent() {
 	case 0, 1:
 		for _, sequence := range []levels.Sequence{levels.Demote, levels.Promote, levels.Init} {
 			r.step(Registered{levels.Registration{
-				Component: name, Client: levels.ClientID(name), Unit: name + ".service", CatchUp: true,
+				Component: name, Client: levels.ClientID(name), Unit: name + ".service", CatchUp: name != "x",
+				IsPrimary: sequence == levels.Promote && rapid.Bool().Draw(r.t, "primary"), EndsWithUnit: name != "b",
 				Position: levels.Position{Sequence: sequence, Level: levels.Level(rapid.IntRange(-1, 0).Draw(r.t, "level"))},
 			}})
 		}

@@ -143,7 +143,8 @@ func (r *randomHistory) registered() Event {
 		Position:  levels.Position{Sequence: levels.Sequence(rapid.IntRange(0, 6).Draw(r.t, "sequence")), Level: r.level()},
 		OnFailure: levels.Policy(rapid.IntRange(0, 4).Draw(r.t, "policy")),
 		Unit:      rapid.SampledFrom([]string{"", "x.service", "a.service", "s.scope"}).Draw(r.t, "unit"),
-		CatchUp:   rapid.Bool().Draw(r.t, "catch-up"),
+		CatchUp:   rapid.Bool().Draw(r.t, "catch-up"), IsPrimary: rapid.IntRange(0, 3).Draw(r.t, "primary") == 0,
+		EndsWithUnit: rapid.Bool().Draw(r.t, "ends with its unit"),
 	}}
 }
 
@@ -348,12 +349,19 @@ func (r *randomHistory) step(event Event) {
 		r.fatal("the restored machine has another state:\n got %s\nwant %s", got, want)
 	}
 	if request, dry := event.(OperationRequested); result.Err != nil || dry && request.DryRun {
-		if len(result.Actions) > 0 || !reflect.DeepEqual(before, r.machine.Save()) {
+		if len(result.Actions) > 0 || !isLateAnswer(event, &before) && !reflect.DeepEqual(before, r.machine.Save()) {
 			r.fatal("a rejected request or a dry run changed the machine")
 		}
 	}
 	r.checkOutside(event, result)
 	r.checkNotifications(event, result)
+}
+
+// isLateAnswer reports whether the event answers the call that its client has left unanswered. It is refused, but it is noted.
+func isLateAnswer(event Event, before *Snapshot) bool {
+	done, isDone := event.(CallbackDone)
+
+	return isDone && done.Tag != 0 && before.Callbacks.Unanswered[done.Client].Tag == done.Tag
 }
 
 func (r *randomHistory) fatal(format string, args ...any) {

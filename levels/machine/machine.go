@@ -17,7 +17,7 @@ type Result struct {
 	// Wake is the time at which the caller must send Ticked; 0 = none. It may be earlier than
 	// needed.
 	Wake levels.Instant
-	// Err says why a request was rejected. The machine is then unchanged.
+	// Err says why a request was rejected. The machine is then unchanged, except that a late answer shows that its client does not hang.
 	Err error
 	// ID is the RegistrationID or OperationID that the step assigned.
 	ID uint64
@@ -362,5 +362,5 @@ func (m *Machine) wake() levels.Instant {
 		at = at.Earlier(sync.Task.Deadline)
 	}
 
-	return at.Earlier(m.recoveryWake()).Earlier(m.nodesWake()).Earlier(m.callbacks.wake())
+	return at.Earlier(m.recoveryWake()).Earlier(m.nodesWake()).Earlier(m.tracker().wake())
 }

@@ -12,6 +12,11 @@ import (
 // ClientUnits returns the units for which the machine needs ClientUnitsObserved, sorted.
 func (m *Machine) ClientUnits() []string { return m.tracker().clientUnits(m.mayStartReturning()) }
 
+// HasClosedClients reports whether those units must be observed again soon: no signal tells that one has outlasted its connection.
+func (m *Machine) HasClosedClients() bool {
+	return slices.ContainsFunc(m.callbacks.Absent, func(a absentCallback) bool { return a.ClosedAt != 0 })
+}
+
 // Primaries returns the units that count as the master's because their demote callbacks have not succeeded yet, sorted.
 func (m *Machine) Primaries() []string { return m.tracker().primaries() }
 
@@ -30,6 +35,8 @@ func (m *Machine) observeClientUnits(ev ClientUnitsObserved) {
 			m.state.Run.Participants[i].WasStopped = wasStopped
 		}
 	}
+	// A job that the node has ended as a primary must not run twice.
+	m.callbacks.dropReturning(func(unit string) bool { return ev.Starts[unit].IsOneshot && !m.targets.IsMember(unit) && m.mayReturn() })
 	m.startReturning(ev.Units, ended)
 }
 

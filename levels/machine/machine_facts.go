@@ -35,7 +35,10 @@ func (r *RunState) point() runPoint {
 		return runPoint{}
 	}
 
-	return runPoint{Position: r.position(), to: r.To, isCancelling: r.Phase == levels.PhaseCancelling, lateStops: r.LateStops, index: r.Index}
+	return runPoint{
+		Position: r.position(), to: r.To, started: r.Started, isCancelling: r.Phase == levels.PhaseCancelling, lateStops: r.LateStops,
+		index: r.Index,
+	}
 }
 
 // gatherFacts returns what the rules read. Each step gathers them once for its decision, again after it has acted on one, and at its end

@@ -239,7 +239,9 @@ type ParticipantState struct {
 	// RetryCause is the failure after which the participant was last tried again automatically.
 	RetryCause string `json:"retry_cause,omitempty"`
 	// IsAwaited marks a callback that is absent or must catch up first. HasStartedUnit means that the level has restarted its unit.
-	IsAwaited      bool `json:"awaited,omitempty"`
+	IsAwaited bool `json:"awaited,omitempty"`
+	// IsHurried marks a call that has only hungLimit.
+	IsHurried      bool `json:"hurried,omitempty"`
 	HasStartedUnit bool `json:"started_unit,omitempty"`
 	// WasStopped marks a callback whose unit was stopped on purpose during the level.
 	WasStopped bool `json:"was_stopped,omitempty"`

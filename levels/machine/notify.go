@@ -72,7 +72,7 @@ func (m *Machine) openMasterCall(id levels.RegistrationID, call levels.Invocatio
 func (c *MasterCall) invoke() Invoke {
 	return Invoke{
 		Tag: c.Tag, Registration: c.Registration, Position: c.Position, Failover: c.Failover, Initial: c.Initial, Peer: c.Peer, Info: c.Info,
-		CatchUp: c.CatchUp,
+		CatchUp: c.CatchUp, IsOwed: c.IsOwed,
 	}
 }
 
@@ -122,6 +122,7 @@ func (m *Machine) expireMasterCalls() {
 		if call := &m.state.MasterCalls[i]; m.now >= call.Deadline {
 			m.tracker().endCatchUp(call, reason)
 			m.callbacks.skipEnding(call)
+			m.tracker().noteUnanswered(call.Registration.Client, call.Tag)
 		}
 	}
 	m.endMasterCalls(func(c *MasterCall) bool { return m.now >= c.Deadline }, reason)

@@ -117,8 +117,11 @@ func (m *Machine) isClientCall(part *clientPart, r *levels.Registration) bool {
 	return (r.Position.Sequence != levels.Shut || index < part.ShutLevels) && !m.isOfReplica(part, r)
 }
 
-// skipsCall reports whether a run leaves a callback to the other part of its shutdown.
+// skipsCall reports whether a run does not concern a callback, or leaves it to the other part of its shutdown.
 func (m *Machine) skipsCall(run *RunState, r *levels.Registration) bool {
+	if !concerns(r, run.From, run.To) {
+		return true
+	}
 	op := m.operationOf(run)
 	if op == nil || !run.StopsClients && !op.Clients.hasRun(run.Sequence) {
 		return false

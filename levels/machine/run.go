@@ -282,6 +282,9 @@ func (m *Machine) startRun(st planStep) {
 	}
 	m.outdateCatchUps(run)
 	m.tracker().listPrimaries()
+	if run.Sequence == levels.Demote && run.From == levels.RoleMaster {
+		m.tracker().beginDemote()
+	}
 	m.emit(ReportSequenceStarted{Run: run.Number, Sequence: run.Sequence, Term: m.state.Term, Cause: run.Cause})
 	m.enterLevel(0)
 	if run.Sequence != levels.Demote && !run.StopsClients {

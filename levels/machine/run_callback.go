@@ -11,15 +11,18 @@ import (
 // The registrations take part in a run by their invocations. Each is open until its client answers, or until the run ends it.
 
 // register adds a registration. If its level is running, the component is invoked at once.
-func (m *Machine) register(registration levels.Registration) error {
-	registration, err := m.tracker().register(registration, m.hasSucceeded(registration.Component))
+func (m *Machine) register(requested levels.Registration) error {
+	parts, err := m.tracker().register(requested, m.hasSucceeded(requested.Component))
 	if err != nil {
 		return err
 	}
+	registration := parts[0]
 	m.result.ID = uint64(registration.ID)
 	switch sequence := registration.Position.Sequence; {
 	case !sequence.IsNotification():
-		m.addToRunningLevel(registration)
+		for _, part := range parts {
+			m.addToRunningLevel(part)
+		}
 	case sequence != levels.MasterChange:
 		m.addFollower(registration)
 	case m.masterReady() && m.state.ReadyMaster.Term == m.state.Term:
@@ -35,7 +38,8 @@ func (m *Machine) register(registration levels.Registration) error {
 // already succeeded there.
 func (m *Machine) addToRunningLevel(registration levels.Registration) {
 	run := m.state.Run
-	if run == nil || !run.LevelInvoked || run.Phase == levels.PhaseCancelling || run.position() != registration.Position {
+	if run == nil || !run.LevelInvoked || run.Phase == levels.PhaseCancelling || run.position() != registration.Position ||
+		!concerns(&registration, run.From, run.To) {
 		return
 	}
 	i, found := m.byComponent[registration.Component]
@@ -73,6 +77,22 @@ func (m *Machine) subscribe(client levels.ClientID) error {
 // callbackDone applies a client's response. A response after the time limit still counts while the
 // run is held for it.
 func (m *Machine) callbackDone(ev CallbackDone) error {
+	err := m.applyAnswer(ev)
+	late, wasHung := m.callbacks.Unanswered[ev.Client]
+	if !wasHung || err != nil && late.Tag != ev.Tag {
+		return err
+	}
+	delete(m.callbacks.Unanswered, ev.Client)
+	for i := 0; m.state.Run != nil && i < len(m.state.Run.Participants); i++ {
+		if p := &m.state.Run.Participants[i]; p.IsHurried && p.Outcome == levels.OutcomeRunning && p.Registration.Client == ev.Client {
+			m.startParticipant(i, m.effectiveTimeout(p))
+		}
+	}
+
+	return err
+}
+
+func (m *Machine) applyAnswer(ev CallbackDone) error {
 	if found, err := m.masterCallDone(ev); found {
 		return err
 	}
@@ -109,6 +129,7 @@ func (m *Machine) callbackDone(ev CallbackDone) error {
 // clientVanished removes the client's registrations and fails its open invocations.
 func (m *Machine) clientVanished(client levels.ClientID, wasUnwatched bool) {
 	m.tracker().rememberClients(func(r levels.Registration) bool { return r.Client == client }, false, wasUnwatched)
+	delete(m.callbacks.Unanswered, client)
 	m.dropFollowers()
 	m.state.CancelSubscribers = slices.DeleteFunc(m.state.CancelSubscribers, func(c levels.ClientID) bool { return c == client })
 	m.endMasterCalls(func(c *MasterCall) bool { return c.Registration.Client == client }, "client disconnected")
@@ -143,6 +164,10 @@ func (m *Machine) busLost() {
 	m.tracker().rememberClients(func(levels.Registration) bool { return true }, true, false)
 	m.dropFollowers()
 	m.state.CancelSubscribers = nil
+	m.callbacks.Unanswered = nil
+	for i := range m.callbacks.Absent { // the end of the bus may have closed those too
+		m.callbacks.Absent[i].ClosedAt = 0
+	}
 	m.endMasterCalls(func(*MasterCall) bool { return true }, "") // a component that registers again is called again
 	if m.state.Run == nil {
 		return
@@ -178,7 +203,12 @@ func (m *Machine) invoke(i int, registration levels.Registration) {
 	participant.Tag = m.state.NextTag
 	m.state.NextTag++
 	m.byTag[participant.Tag] = i
-	m.startParticipant(i, m.effectiveTimeout(participant))
+	limit := m.effectiveTimeout(participant)
+	m.startParticipant(i, limit)
+	if limit > hungLimit && m.tracker().isHung(registration.Client) {
+		m.setDeadline(i, hungLimit)
+		participant.IsHurried = true
+	}
 	run.LastLevel = run.level()
 	run.Invoked = true
 	m.emit(Invoke{

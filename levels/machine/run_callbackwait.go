@@ -115,8 +115,21 @@ func (m *Machine) outdateCatchUps(run *RunState) {
 }
 
 func (m *Machine) advanceCatchUps() {
-	for _, id := range m.tracker().beginCatchUps(m.state.MasterCalls) {
-		m.openMasterCall(id, levels.InvocationView{CatchUp: true})
+	programs := m.tracker()
+	programs.forgetRestarted()
+	if !programs.mayCatchUp() {
+		return
+	}
+	gate := initGate{rank: noLevel, sparesRoles: m.state.Role == levels.RoleVice && !m.state.Config.GateVice}
+	switch {
+	case programs.run.Sequence == levels.Init: // the run has passed those gates
+		gate.rank = levels.Last.Rank()
+	case m.state.MasterKnown:
+		gate.rank = m.masterRank() + 1
+	}
+	for _, id := range m.tracker().beginCatchUps(m.state.MasterCalls, gate) {
+		registration, _ := m.callbacks.registration(id)
+		m.openMasterCall(id, levels.InvocationView{CatchUp: true, IsOwed: registration.Position.Sequence == levels.Demote})
 	}
 }
 

@@ -68,6 +68,9 @@ func (m *Machine) handleTimeout(i int) bool {
 	case participant.IsAwaited:
 		m.reportFailure(i, fmt.Sprintf("timed out after %v: %s", limit, participant.Reason))
 	case participant.Kind == levels.KindCallback:
+		if !participant.IsHurried {
+			m.tracker().noteUnanswered(participant.Registration.Client, participant.Tag)
+		}
 		m.reportFailure(i, fmt.Sprintf("timed out after %v", limit))
 	case m.state.Run.Phase == levels.PhaseCancelling:
 		participant.Outcome = levels.OutcomePassed

@@ -14,6 +14,7 @@ func (m *Machine) finishRun(outcome, reason string) {
 	}
 	m.state.Run = nil
 	m.indexParticipants()
+	m.tracker().endDemote()
 	record := m.runRecord(run, outcome, reason)
 	m.rememberUnstopped(&record)
 	m.emit(ReportSequenceFinished{Record: record})
@@ -49,6 +50,7 @@ func (m *Machine) applyCompletedRun(run *RunState) {
 		m.reportReady()
 		m.finishStart(levels.ResultDone, "")
 	case levels.Promote:
+		m.callbacks.retryInit()
 		m.memory.ClearBackoff(m.node())
 		m.reportReady()
 	case levels.Demote:

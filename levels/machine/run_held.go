@@ -108,6 +108,10 @@ func (m *Machine) retryCallback(i int) {
 // skip continues a held run without its failed participants.
 func (m *Machine) skip(sequence levels.Sequence) error {
 	if _, err := m.heldRun("skip", sequence); err != nil {
+		if sequence == levels.Demote && m.callbacks.forgiveDebts() {
+			return nil
+		}
+
 		return err
 	}
 	m.passFailed()

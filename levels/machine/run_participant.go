@@ -24,6 +24,7 @@ func (m *Machine) startParticipant(i int, limit time.Duration) {
 	participant.Reason = ""
 	participant.Policy = levels.PolicyInherit
 	participant.IsAwaited = false
+	participant.IsHurried = false
 	participant.Started = m.now
 	participant.Ended = 0
 	participant.Deadline = 0
@@ -196,8 +197,25 @@ func (m *Machine) effectivePolicy(participant *ParticipantState) levels.Policy {
 	case run.Sequence == levels.Demote && run.OperationID == 0 && policy == levels.PolicyAbort,
 		run.Sequence == levels.Shut && policy == levels.PolicyAbort:
 		return levels.PolicyContinue // the run cannot be undone
+	case policy == levels.PolicyAbort && !explicit && m.recoveryGoesOnWithout(participant):
+		return levels.PolicyContinue
 	default:
 		return policy
+	}
+}
+
+// recoveryGoesOnWithout reports whether the run is a demote for a fault, which must not be undone for the participant: its step may need
+// the very service that is broken. That is safe only if no primary remains.
+func (m *Machine) recoveryGoesOnWithout(p *ParticipantState) bool {
+	run := m.state.Run
+	op := m.operationOf(run)
+	switch {
+	case run.Sequence != levels.Demote || op == nil || op.By != levels.ByFailedMember:
+		return false
+	case p.Kind == levels.KindCallback:
+		return m.tracker().isEndedByKill(&p.Registration)
+	default: // a script of demote may undo what one of promote has done
+		return p.Target.Group == levels.Demote.String() && len(targetsOfGroup(m.targets.Members, levels.Promote.String())) == 0
 	}
 }
 

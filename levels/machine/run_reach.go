@@ -123,7 +123,7 @@ func (m *Machine) missedCallbacks() (missed []levels.MissedCallback) {
 		if !m.targets.IsMember(r.Unit) || !isTracked(r) {
 			continue
 		}
-		at := place{r.Unit, r.Position, r.CatchUp}
+		at := place{r.Unit, r.Position, m.catchesUpInUnit(r)}
 		reason, isKnown := reasons[at]
 		if !isKnown {
 			reason = m.unreachableReason(r)
@@ -142,6 +142,13 @@ func (m *Machine) missedCallbacks() (missed []levels.MissedCallback) {
 	}))
 }
 
+// catchesUpInUnit reports whether the callback of a member gets a call that it has missed. The default needs a unit of the master.
+func (m *Machine) catchesUpInUnit(r *levels.Registration) bool {
+	runsOnMaster := m.targets.WantedBy(levels.RoleMaster, r.Unit) || slices.ContainsFunc(m.targets.LastingOf(r.Unit), layout.IsOfAllRoles)
+
+	return r.CatchUp || runsOnMaster && catchesUp(r, levels.RoleMaster)
+}
+
 // unreachableReason says why the unit of a callback does not run at its level, with the cure, or returns "".
 func (m *Machine) unreachableReason(r *levels.Registration) string {
 	targets := m.targets.LastingOf(r.Unit)
@@ -156,7 +163,7 @@ func (m *Machine) unreachableReason(r *levels.Registration) string {
 	case isOfAll && sequence != levels.Init && sequence != levels.Shut, !isOfAll && !role.Leads():
 	case sequence == levels.Init, sequence == levels.Promote:
 		runsAsVice := sequence == levels.Promote && m.targets.WantedBy(levels.RoleVice, r.Unit) && m.targets.WantedBy(levels.RoleMaster, r.Unit)
-		if !r.CatchUp && !runsAsVice && layout.StartPosition(target).Level.Rank() > r.Position.Level.Rank() {
+		if !m.catchesUpInUnit(r) && !runsAsVice && layout.StartPosition(target).Level.Rank() > r.Position.Level.Rank() {
 			return fmt.Sprintf(advice.CallbackBeforeStart, unit, target, r.Position.Level)
 		}
 	case !isOfAll && sequence != levels.Demote:

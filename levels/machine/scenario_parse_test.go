@@ -118,6 +118,10 @@ func clientOf(named map[string]string) levels.ClientID {
 func (s *scenarioRunner) registration(plain []string, named map[string]string) levels.Registration {
 	s.t.Helper()
 	registration := levels.Registration{Component: plain[0], Client: clientOf(named), Unit: named["unit"], CatchUp: slices.Contains(plain, "catch-up")}
+	registration.NoCatchUp = slices.Contains(plain, "no-catch-up")
+	registration.IsPrimary = slices.Contains(plain, "primary")
+	registration.EndsWithUnit = !slices.Contains(plain, "script")
+	registration.Caller = named["caller"]
 	registration.PID = uint32(s.number(cmp.Or(named["pid"], "0")))
 	sequence, level, _ := strings.Cut(plain[1], ":")
 	registration.Position.Sequence, _ = levels.ParseRegistrationSequence(sequence)

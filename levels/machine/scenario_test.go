@@ -141,6 +141,11 @@ func (s *scenarioRunner) line(line string) {
 	case "clients": // the named units have ended, and the others are active; the guard has ended the plain ones
 		s.print("  read %v", s.machine.ClientUnits())
 		s.step(ClientUnitsObserved{Units: s.machine.ClientUnits(), Ended: s.endedMembers(named), EndedByGuard: plain, WasGuardFirst: first == "stalled"})
+	case "started": // the unit has last started at this time, and is active unless it is named again
+		at, err := time.ParseDuration(plain[1])
+		s.requireNoError(err)
+		starts := map[string]levels.UnitStart{first: {At: levels.Instant(at), IsOneshot: slices.Contains(plain, "oneshot")}}
+		s.step(ClientUnitsObserved{Units: s.machine.ClientUnits(), Ended: s.endedMembers(named), Starts: starts})
 	case "primaries":
 		s.print("  %v", s.machine.Primaries())
 	case "missed":
@@ -360,7 +365,7 @@ func (s *scenarioRunner) step(event Event) {
 	result := s.machine.Step(s.now, event)
 	if result.Err != nil {
 		s.print("  error: %v", result.Err)
-		if len(result.Actions) > 0 || !reflect.DeepEqual(before, s.machine.Save()) {
+		if len(result.Actions) > 0 || !isLateAnswer(event, &before) && !reflect.DeepEqual(before, s.machine.Save()) {
 			s.t.Fatalf("a rejected %T changed the machine", event)
 		}
 	}

@@ -24,7 +24,7 @@ func actionText(action Action) string {
 	case Invoke:
 		return fmt.Sprintf("invoke %s at %v, tag %d, client %s, as %v in %v term %d%s%s", a.Registration.Component, a.Position,
 			a.Tag, a.Registration.Client, a.Info.Role, a.Info.State, a.Info.Term, flag(a.Noboot, ", noboot"), flag(a.Failover, ", failover")+flag(a.Resume, ", resume")) +
-			flag(a.CatchUp, ", catch-up") + flag(a.Initial, ", initial") + flag(a.Peer.Node != "", fmt.Sprintf(": %s at %s %s", a.Peer.Node, a.Peer.Address, a.Peer.Event))
+			flag(a.CatchUp, ", catch-up") + flag(a.IsOwed, ", owed") + flag(a.Initial, ", initial") + flag(a.Peer.Node != "", fmt.Sprintf(": %s at %s %s", a.Peer.Node, a.Peer.Address, a.Peer.Event))
 	case NotifyCanceled:
 		return fmt.Sprintf("notify canceled %v, last level %v, to %v", a.Sequence, a.LastLevel, a.Clients)
 	case StartUnits:

@@ -108,6 +108,7 @@ func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Dur
 		q.Unanswered = units.Unanswered()
 		q.Clients.Ended = lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Clients.Units, m.Unit) })
 		q.Ended = lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Observed, m.Unit) })
+		q.Clients.Starts = units.Starts(ctx, q.Clients.Units)
 	}
 	if q.Err == nil {
 		q.SliceUses, q.Err = units.SliceUses(ctx, MemberUnits(q.Members))

@@ -108,7 +108,8 @@ func runCallbackCommand(a *cli.App) *cobra.Command {
 
 func (o *runOptions) registrations() ([]dbusapi.Registration, error) {
 	if (o.primary == "") != (o.unit == "") {
-		return nil, cli.Fail(cli.Usage, errors.New("run-callback: --primary and --unit need each other, because cssc must be able to end the primary"),
+		return nil, cli.Fail(cli.Usage,
+			errors.New("run-callback: --primary and --unit need each other, because cssc must be able to end the primary"),
 			"example: --primary 3 --unit redis-server.service")
 	}
 	if o.unit != "" {

@@ -30,9 +30,6 @@ func (u *unit) isMandatoryTier() bool {
 	return u.isProgram() && u.short != history.Flush && !u.hasTrait(history.Optional)
 }
 
-// mustBePrimary reports whether cssc promises that the program is primary on a master, whenever it has started.
-func (u *unit) mustBePrimary() bool { return u.isMandatoryTier() && u.hasTrait(history.CatchUp) }
-
 // isExclusivePrimary reports whether the program is primary, and cssc must end it before another node becomes master.
 func (u *unit) isExclusivePrimary() bool {
 	return u.isPrimary() && u.isMandatoryTier()
@@ -60,7 +57,7 @@ func (c *call) isOver(now time.Duration) bool {
 func (m *machine) cannotPromote() bool {
 	return m.system != nil && len(m.faults) > 0 && slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool {
 		return u.isMandatoryTier() && isWanted(m.settings(), u.short) && (u.has(faultPromoteFails) || u.delay(faultSlowPromote) > callTimeout ||
-			u.has(faultRefusesCatchUp) && u.mustBePrimary() && m.hasLease() && !u.isPrimary())
+			u.has(faultRefusesCatchUp) && m.hasLease() && !u.isPrimary())
 	})
 }
 
@@ -81,10 +78,11 @@ func (j *judge) noteCall(g *program, c *call) {
 	isSame := func(old *call) bool {
 		return old.Position == c.Position && old.Info.Role == c.Info.Role && old.Info.Term == c.Info.Term && old.isOK && old.acceptedAt != 0
 	}
-	if c.CatchUp && (!u.hasTrait(history.CatchUp) || g.isPrimary && slices.ContainsFunc(g.calls, isSame)) {
+	makesMaster := c.leadsToMaster() || c.Position.Sequence == levels.Init && u.system.electedAt != 0 // that one outlasts the role
+	if c.CatchUp && (!u.hasTrait(history.CatchUp) && !makesMaster || g.isPrimary && slices.ContainsFunc(g.calls, isSame)) {
 		j.fail(InvariantLeftAlone, "needless-call", m, "replays %v to %s", c.Position, u.short)
 	}
-	if first := u.callbackLevels(c.Position.Sequence)[0]; u.mustBePrimary() && c.leadsToMaster() && first < c.Position.Level &&
+	if first := u.callbackLevels(c.Position.Sequence)[0]; u.isMandatoryTier() && c.leadsToMaster() && first < c.Position.Level &&
 		!j.hasFinished(g.calls, first, c) && !j.mayPassFailures() {
 		j.fail(InvariantInOrder, "skipped-call", m, "calls %s at %v before its process has finished level %v", u.short, c.Position, first)
 	}
@@ -220,20 +218,13 @@ func (j *judge) checkOwnStatus(u *unit) {
 // falseProgramClaim names what a healthy status hides about a program, or is empty.
 func (j *judge) falseProgramClaim(u *unit, status *levels.Status) string {
 	s := u.system
-	isListed := func(missed levels.MissedCallback) bool { return missed.Component == u.short }
 	switch {
 	case !u.isMandatoryTier() || !isWanted(s.run.settings, u.short), u.isPrimary() == (status.Master == s.id()), !diagnose.IsHealthy(status):
 		return ""
 	case u.isPrimary():
 		return "standby"
-	case u.mustBePrimary():
-		return "primary"
-	case u.hasFailedCall(): // it has missed nothing
-		return ""
-	case status.Node == s.id() && u.isActive() && !slices.ContainsFunc(status.MissedCallbacks, isListed):
-		return "called"
 	default:
-		return ""
+		return "primary"
 	}
 }
 

@@ -30,7 +30,7 @@ func (m *machine) serves(service string) bool {
 	for _, name := range needs(s.run.settings, service) {
 		u := s.systemd.unit(name)
 		if !u.works() && name != addressUnit && name != sharedUnit || name == unitOf(database) && !u.isAcknowledging ||
-			u != nil && u.mustBePrimary() && !u.isPrimary() {
+			u != nil && u.isMandatoryTier() && !u.isPrimary() {
 			return false
 		}
 	}

@@ -135,6 +135,7 @@ func (g *program) registrations() (list []levels.Registration) {
 			}
 			if u.system.world.plant == plantLostOptions {
 				r.CatchUp = false
+				r.NoCatchUp = true
 				r.OnFailure = levels.PolicyInherit
 			}
 			list = append(list, r)

@@ -27,6 +27,8 @@ const (
 	// programRestartDelay is RestartSec=, and connectDelay the time that a program with Type=simple needs to register.
 	programRestartDelay = 500 * time.Millisecond
 	connectDelay        = 40 * time.Millisecond
+	// storePoll is how often a program tries to reach the store that it needs.
+	storePoll = 250 * time.Millisecond
 )
 
 // program is one process of a service with callbacks. A tier has two calls in init, promote and demote. The second one makes it primary
@@ -208,6 +210,13 @@ func (g *program) work() {
 	isSecond := slices.Index(u.callbackLevels(c.Position.Sequence), c.Position.Level) == 1
 	promotes := isSecond && c.leadsToMaster()
 	demotes := isSecond && c.Position.Sequence == levels.Demote && g.isPrimary
+	needsStore := u.hasTrait(history.NeedsStore)
+	hasStore := u.system.world.hasUnit(func(other *unit) bool { return other.short == history.Store && other.isPrimary() })
+	if needsStore && c.Position.Sequence == levels.Init && !hasStore && !c.isOver(u.system.world.now()) {
+		g.after(storePoll, g.work)
+
+		return
+	}
 	var takes time.Duration
 	if promotes && !g.isPrimary {
 		takes = u.delay(faultSlowPromote)
@@ -222,12 +231,13 @@ func (g *program) work() {
 		s := u.system
 		c.finishedAt = s.world.now()
 		c.isOK = true
+		lacksStore := needsStore && !s.systemd.load(unitOf(history.Store)).isPrimary()
 		if promotes {
-			c.isOK = !u.has(faultPromoteFails) && (!c.CatchUp || !u.has(faultRefusesCatchUp))
+			c.isOK = !lacksStore && !u.has(faultPromoteFails) && (!c.CatchUp || !u.has(faultRefusesCatchUp))
 			g.isPrimary = g.isPrimary || c.isOK
 			s.world.judge.checkExclusion()
 		} else if demotes {
-			c.isOK = !u.has(faultDemoteFails) && (!u.hasTrait(history.NeedsLease) || s.hasLease() && !s.has(faultIsolated))
+			c.isOK = !lacksStore && !u.has(faultDemoteFails) && (!u.hasTrait(history.NeedsLease) || s.hasLease() && !s.has(faultIsolated))
 			g.isPrimary = !c.isOK
 		}
 		s.world.log("%s: %s finishes %v, success: %t, primary: %t", s.name, u.short, c.Position, c.isOK, g.isPrimary)

@@ -11,8 +11,11 @@ import (
 // Flush is the program that has only a shut callback. Its unit has the default level, and the units of the others have level 0.
 const Flush = "flush"
 
+// Store is the lowest tier.
+const Store = "store"
+
 // Programs returns the three tiers of an application in the order of their promotion, and then Flush.
-func Programs() []string { return []string{"store", "cache", "front", Flush} }
+func Programs() []string { return []string{Store, "cache", "front", Flush} }
 
 // Trait is a property of a program or of its unit.
 type Trait string
@@ -25,6 +28,8 @@ const (
 	Simple     Trait = "simple"     // its unit is active before it registers
 	NoInit     Trait = "no-init"    // it has no init callbacks
 	NeedsLease Trait = "checkpoint" // its demote fails without a lease, as the write of a checkpoint does
+	// NeedsStore is for the front: its init waits until a store is primary, and its promote and demote fail without that of its node.
+	NeedsStore Trait = "needs-store"
 )
 
 // HasTrait reports whether a program has a trait.
@@ -105,6 +110,10 @@ func withPrograms(h History, seed uint64) History {
 		"store_has="+d.traits(), "cache_has="+d.traits(), "front_has="+d.traits())
 	tiers := strings.Join(slices.DeleteFunc(Programs(), func(name string) bool { return !h.Settings.Has(name) }), "|")
 	h.Settings = h.Settings.With(Flush + "=" + d.pick("all||"))
+	isStoreSure := !h.Settings.HasTrait(Store, Optional) && !h.Settings.HasTrait(Store, NoInit) // else no level promises it
+	if isStoreSure && seed%2 == 0 {
+		h.Settings = h.Settings.With("front_has=" + strings.TrimPrefix(h.Settings["front_has"]+","+string(NeedsStore), ","))
+	}
 	d.Uint64() // without this draw, every seed would give another history
 	if d.chance(25) && !h.HasGroup() && !h.Settings.SwitchesPower() && !h.Settings.Has("stand_in") {
 		h.Settings = h.Settings.With("group=web")

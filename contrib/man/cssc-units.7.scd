@@ -110,8 +110,8 @@ A callback that is registered while its level runs is invoked at once. A late an
 
 The agent remembers the callbacks of a system service, and their levels wait for them, see *org.cssc.Agent1*(5). A forced shutdown waits at
 most 10 s. If the unit is active again and does not register within *registration_timeout*, a service of the cluster with a callback for its
-role is unhealthy, and holds up no demote. Any other service may have closed its connection on purpose, so it is forgotten: after that time
-if it has restarted, lost the bus or asked to catch up, and otherwise after 5 s.
+role is unhealthy, and holds up no demote. Any other service is forgotten then. So is one whose unit runs on without a restart for 1 s after
+it has closed its connection.
 
 A program does not count as a system service in a scope or a user's manager, or in the unit of sshd, getty, cron or atd.
 

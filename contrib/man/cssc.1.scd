@@ -663,7 +663,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	promote* makes it available for a role again immediately. It also clears the mark of a service that did not start there.
 
 *cssc sequence skip* [_SEQUENCE_]
-	Continue a held run without the failed participants.
+	Continue a held run without the failed participants. Without a held run, *skip demote* ends the
+	demote calls that scripts owe on this node.
 
 *cssc sequence abort* [_SEQUENCE_]
 	End a held run as failed. An aborted promote releases the role. For these three commands,

@@ -61,13 +61,17 @@ A program that starts late, or restarts, has missed the levels that gave the nod
 . the levels of init that the node has passed;
 . on a master or vice, the passed levels of promote; on a locked node, those of disqualify.
 
+Without the option, a master still makes the calls of promote, and those of init for a component with a callback for promote or demote. The value false refuses those too.
+
+Between programs the level decides, as in the init of a master. A call waits for those of lower levels, also if their program is restarting, unless that is optional, was stopped or has failed. A call of init also waits until the master has reached the level below, and holds only the higher levels of promote. A running sequence waits for a lower level that is restarting, until _registration_timeout_ after its beginning.
+
 Each call has flag 8, and the node's present role and term. While promote runs, the calls for init have the role spare, so that nothing becomes primary before its level. A component without callbacks for init also gets its calls for promote on a node that boots as master or vice.
 
 The component's calls of the running sequence wait for the catch-up. If the program has restarted during a change of role, its calls of that promote have flag 8 too. A sequence that begins cancels an open catch-up call with _SequenceCanceled_. A process that only reconnects after a restart of the bus gets no completed call again.
 
 A failed catch-up call makes the component unhealthy, so a master fails over. In this way a program that has lost its data can refuse to be primary. The agent repeats the call at growing intervals, and with the node's next role.
 
-Demote, shut, qualify and notifications are never replayed, and the option has no effect on them. So set it on all registrations. Register demote and shut first, so that the agent can always demote the program; then init, then the others.
+Except for a demote that is owed, demote, shut, qualify and notifications are never replayed, and the option has no effect on them. So set it on all registrations. Register demote and shut first, so that the agent can always demote the program; then init, then the others.
 
 Without the option, nothing is replayed and the node stays healthy. *cssc registrations*, *cssc log* and *cssc doctor* show the missed calls.
 

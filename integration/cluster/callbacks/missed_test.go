@@ -35,7 +35,7 @@ func TestShutdownDoesWhatItsDryRunPrints(t *testing.T) {
 func TestUnreachableCallbackIsReported(t *testing.T) {
 	t.Parallel()
 	s, master := newScripts(t, 2, "")
-	s.install("late", runCallback("late", "--promote 1 --demote 1"), "")
+	s.install("late", runCallback("late", "--catch-up=false --promote 1 --demote 1"), "")
 	harness.Shell(t, master, "cssc service add late || test $? = 6")
 	harness.NodeOf(t, master).AwaitCheck(6, "add the service with --level 1")
 	s.RequireSuccess(master, "cssc", "switchover", "--yes")
@@ -49,7 +49,7 @@ func TestUnreachableCallbackIsReported(t *testing.T) {
 func TestMissedCallIsShownAndNotReplayed(t *testing.T) {
 	t.Parallel()
 	s, node := newScripts(t, 1, "")
-	s.add("store", "--init 3 --promote 3 --demote 7")
+	s.add("store", "--catch-up=false --init 3 --promote 3 --demote 7")
 	for _, line := range []string{"cssc registrations", "cssc doctor", "journalctl -u cssc-agent"} {
 		harness.AwaitSuccess(t, node, line+" 2>&1 | grep store | grep -i -e missed -e 'not called'")
 	}

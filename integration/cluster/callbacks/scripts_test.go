@@ -61,3 +61,8 @@ func (s scripts) isolateUntilTakeover(master *lab.Node) {
 func (s scripts) failDemote(node *lab.Node, component string) {
 	s.TouchShared("/lab/fail-" + node.Name + "-" + component + "-demote")
 }
+
+// repairDemote lets the demote succeed that the component then owes.
+func (s scripts) repairDemote(node *lab.Node, component string) {
+	s.RemoveShared("/lab/fail-" + node.Name + "-" + component + "-demote")
+}

@@ -26,6 +26,7 @@ func TestOptionalProgramsAreNeverEnded(t *testing.T) {
 	before, from := harness.MainPIDs(t, master, spared...), len(s.ReadShared(callsFile))
 	s.isolateUntilTakeover(master)
 	awaitCall(s.Cluster, from, master.Name+" primary start")
+	s.repairDemote(master, "primary")
 	s.WaitCheck(0, "")
 	if after := harness.MainPIDs(t, master, spared...); after != before {
 		t.Errorf("%v have the processes %s, want %s", spared, after, before)
@@ -64,6 +65,7 @@ func TestUpgradedClusterKeepsOnePrimary(t *testing.T) {
 	s.Expect(master, 1, "test -d /proc/"+primary)
 	s.HealNetwork()
 	awaitCall(s.Cluster, from, master.Name+" store start")
+	s.repairDemote(master, "store")
 	s.WaitRoles()
 	s.WaitCheck(0, "")
 }

@@ -1,0 +1,118 @@
+//go:build integration && trials
+
+package callbacks_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cssc-ha/cssc/integration/internal/harness"
+)
+
+// python returns the command of a service that has the client c.
+func python(lines ...string) string {
+	return `python3 -c "import cssc, signal, subprocess; c = cssc.Client(); ` + strings.Join(lines, "; ") +
+		`; cssc.notify('READY=1'); signal.pause()"`
+}
+
+// pythonPrimary returns the command of a primary whose calls are testdata/work.
+func pythonPrimary(name string) string {
+	return python(`work = lambda step: lambda call: subprocess.run(['work', '`+name+`', step], check=True) and None`,
+		`c.register('`+name+`', 'demote', 6, work('demote'))`,
+		`c.register('`+name+`', 'promote', 4, work('promote'))`)
+}
+
+// TestTrialDemoteOfAScriptIsOwed
+//
+// Goal: what a script has promoted outside its unit does not stay primary under a green status, and a restarted script is primary again.
+func TestTrialDemoteOfAScriptIsOwed(t *testing.T) {
+	t.Parallel()
+	s, master := newScripts(t, 3, "")
+	s.add("role", "--promote 3 --demote 7")
+	awaitCall(s.Cluster, 0, master.Name+" role promote end master")
+	for _, end := range []string{"repair", "skip"} {
+		from := len(s.ReadShared(callsFile))
+		master.Signal(t, "role", "KILL")
+		awaitCall(s.Cluster, from, master.Name+" role promote end master")
+
+		s.failDemote(master, "role")
+		s.isolateUntilTakeover(master)
+		harness.NodeOf(t, master).AwaitCheck(6, "cssc sequence skip demote")
+		from = len(s.ReadShared(callsFile))
+		if end == "skip" {
+			s.RequireSuccess(master, "cssc", "sequence", "skip", "demote")
+		} else {
+			s.repairDemote(master, "role")
+			awaitCall(s.Cluster, from, master.Name+" role demote end")
+		}
+		s.WaitCheck(0, "")
+		master = s.WaitRoles().Master
+	}
+}
+
+// TestTrialDemoteBlocksNoFailover
+//
+// Goal: a demote that fails undoes an operator's switchover, but not the failover from a broken service.
+func TestTrialDemoteBlocksNoFailover(t *testing.T) {
+	t.Parallel()
+	s, master := newScripts(t, 3, "")
+	s.install("app", pythonPrimary("app"), "")
+	s.install("db", "sh -c 'systemd-notify --ready; exec sleep infinity'", "NotifyAccess=all\n")
+	s.Expect(master, 0, "cssc service add app --role all --level 0 --yes")
+	s.Expect(master, 0, "cssc service add db --level 2 --check 'test ! -e /run/db-broken' --yes")
+	s.WaitCheck(0, "")
+	roles := s.WaitRoles()
+	s.failDemote(master, "app")
+	s.Expect(master, 1, "cssc switchover --yes", "app")
+	s.WaitCheck(0, "")
+	s.RequireSameMaster(roles)
+
+	primary := harness.NodeOf(t, master).MainPID("app")
+	from := len(s.ReadShared(callsFile))
+	master.Run(t, "touch", "/run/db-broken")
+	awaitCall(s.Cluster, from, roles.Vice.Name+" app promote begin")
+	harness.AwaitSuccess(t, roles.Vice, "systemctl is-active db")
+	s.Expect(master, 1, "test -d /proc/"+primary)
+}
+
+// TestTrialHungPromoteCostsItsLimitOnce allows the undone switchover less than twice the limit of 20 s.
+func TestTrialHungPromoteCostsItsLimitOnce(t *testing.T) {
+	t.Parallel()
+	s, master := newScripts(t, 2, "[[component]]\nname = \"app\"\ntimeout = \"20s\"\n")
+	s.install("app", pythonPrimary("app"), "")
+	s.Expect(master, 0, "cssc service add app --role all --level 0 --yes")
+	s.WaitCheck(0, "")
+	vice := s.WaitRoles().Vice
+	s.TouchShared("/lab/hold-" + vice.Name + "-app-promote")
+	s.Expect(master, 1, "timeout 34 cssc switchover --yes")
+	s.RemoveShared("/lab/hold-" + vice.Name + "-app-promote")
+	s.RequireRole(master, "master")
+}
+
+// TestTrialClosedClientEndsItsCallbacks
+//
+// Goal: a worker that closes its client costs no switchover and no process, and a job that is ended as a primary does not run twice.
+func TestTrialClosedClientEndsItsCallbacks(t *testing.T) {
+	t.Parallel()
+	s, master := newScripts(t, 3, "")
+	s.install("worker", python(`c.register('job', 'demote', 1, print)`, "c.close()"), "")
+	s.Expect(master, 0, "cssc service add worker --role all --level 0 --yes")
+	s.WaitCheck(0, "")
+	worker := harness.MainPIDs(t, master, "worker")
+	s.Expect(master, 0, "timeout 20 cssc switchover --yes")
+	if after := harness.MainPIDs(t, master, "worker"); after != worker {
+		t.Errorf("the worker has the process %s, want %s", after, worker)
+	}
+
+	master = s.WaitRoles().Master
+	master.WriteFile(t, "/etc/systemd/system/backup.service", "[Service]\nType=oneshot\nExecStartPre=/usr/local/bin/work backup start\n"+
+		"ExecStart="+python(`c.register('backup', 'demote', 0, lambda call: signal.pause())`)+"\n")
+	harness.Shell(t, master, "systemctl daemon-reload; systemctl start --no-block backup")
+	harness.AwaitOutput(t, master, "backup", "cssc", "registrations")
+	s.isolateUntilTakeover(master)
+	s.WaitRoles()
+	s.WaitCheck(0, "")
+	if runs := strings.Count(s.ReadShared(callsFile), "backup start begin"); runs != 1 {
+		t.Errorf("the job has begun %d times, want once", runs)
+	}
+}

@@ -212,7 +212,8 @@ func (g *program) work() {
 	demotes := isSecond && c.Position.Sequence == levels.Demote && g.isPrimary
 	needsStore := u.hasTrait(history.NeedsStore)
 	hasStore := u.system.world.hasUnit(func(other *unit) bool { return other.short == history.Store && other.isPrimary() })
-	if needsStore && c.Position.Sequence == levels.Init && !hasStore && !c.isOver(u.system.world.now()) {
+	isUnserved := needsStore && c.Position.Sequence == levels.Init && !hasStore
+	if isUnserved && !u.hasTrait(history.Simple) && !c.isOver(u.system.world.now()) {
 		g.after(storePoll, g.work)
 
 		return
@@ -230,7 +231,7 @@ func (g *program) work() {
 	g.after(cmp.Or(takes, jobTime), func() {
 		s := u.system
 		c.finishedAt = s.world.now()
-		c.isOK = true
+		c.isOK = !isUnserved
 		lacksStore := needsStore && !s.systemd.load(unitOf(history.Store)).isPrimary()
 		if promotes {
 			c.isOK = !lacksStore && !u.has(faultPromoteFails) && (!c.CatchUp || !u.has(faultRefusesCatchUp))

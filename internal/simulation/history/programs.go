@@ -28,7 +28,8 @@ const (
 	Simple     Trait = "simple"     // its unit is active before it registers
 	NoInit     Trait = "no-init"    // it has no init callbacks
 	NeedsLease Trait = "checkpoint" // its demote fails without a lease, as the write of a checkpoint does
-	// NeedsStore is for the front: its init waits until a store is primary, and its promote and demote fail without that of its node.
+	// NeedsStore is for the front: its init waits until a store is primary, or fails with Simple. Its promote and demote fail without
+	// the store of its node.
 	NeedsStore Trait = "needs-store"
 )
 

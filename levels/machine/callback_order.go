@@ -17,7 +17,7 @@ import (
 //   - A call waits for a lower one whose program is restarting.
 //   - A call of init waits until the master has reached the level below. This holds on the master too.
 //
-// A program that a running promote has reached gets its init at once, because the promote waits for that.
+// A program that a promote to master has reached gets its init at once, because the promote waits for that.
 
 // initGate says which calls of init the master is ready for.
 type initGate struct {
@@ -73,12 +73,15 @@ func (t *tracker) holdsOthers(c *catchUp) bool {
 	return !c.isOwed() && t.catchUpFailure(c.Client) == "" && !t.config.isOptionalCallback(&c.Registration)
 }
 
-// reachedByPromote returns the clients with a callback at or below the level of a running promote.
+// reachedByPromote returns the clients with a callback at or below the level of a promote to master.
 func (t *tracker) reachedByPromote() map[levels.ClientID]bool {
+	if t.run.Sequence != levels.Promote || t.run.to != levels.RoleMaster {
+		return nil
+	}
 	isReached := map[levels.ClientID]bool{}
 	for i := range t.Registrations {
 		r := &t.Registrations[i]
-		if t.run.Sequence == levels.Promote && r.Position.Sequence == levels.Promote && r.Position.Level.Rank() <= t.run.Level.Rank() {
+		if r.Position.Sequence == levels.Promote && r.Position.Level.Rank() <= t.run.Level.Rank() {
 			isReached[r.Client] = true
 		}
 	}

@@ -218,8 +218,8 @@ func (t *tracker) endCatchUp(call *MasterCall, reason string) {
 }
 
 // isCatchUp reports whether a call of the run says so. A process that has started during a change of role may lack its data too.
-func (s *callbacks) isCatchUp(r *levels.Registration) bool {
-	return !r.NoCatchUp && r.Position.Sequence == levels.Promote && slices.Contains(s.Restarted, r.Component)
+func (s *callbacks) isCatchUp(r *levels.Registration, role levels.Role) bool {
+	return catchesUp(r, role) && r.Position.Sequence == levels.Promote && slices.Contains(s.Restarted, r.Component)
 }
 
 // mustCatchUp reports whether the call of the running level must wait for lower ones of the same program.

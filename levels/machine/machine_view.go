@@ -166,7 +166,7 @@ func (m *Machine) openInvocations() []levels.InvocationView {
 		open = append(open, levels.InvocationView{
 			Tag: participant.Tag, Registration: participant.Registration, Position: participant.Position, Noboot: run.Noboot,
 			Failover: run.Failover, Info: run.Info, Started: participant.Started, Deadline: participant.Deadline,
-			CatchUp: m.callbacks.isCatchUp(&participant.Registration),
+			CatchUp: m.callbacks.isCatchUp(&participant.Registration, run.To),
 		})
 	}
 	slices.SortFunc(open, func(a, b levels.InvocationView) int { return cmp.Compare(a.Tag, b.Tag) })

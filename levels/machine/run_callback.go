@@ -213,7 +213,7 @@ func (m *Machine) invoke(i int, registration levels.Registration) {
 	run.Invoked = true
 	m.emit(Invoke{
 		Tag: participant.Tag, Registration: registration, Position: participant.Position, Noboot: run.Noboot, Failover: run.Failover,
-		Info: run.Info, CatchUp: m.callbacks.isCatchUp(&registration),
+		Info: run.Info, CatchUp: m.callbacks.isCatchUp(&registration, run.To),
 	})
 }
 

@@ -210,7 +210,7 @@ func (g *program) work() {
 	isSecond := slices.Index(u.callbackLevels(c.Position.Sequence), c.Position.Level) == 1
 	promotes := isSecond && c.leadsToMaster()
 	demotes := isSecond && c.Position.Sequence == levels.Demote && g.isPrimary
-	needsStore := u.hasTrait(history.NeedsStore)
+	needsStore := u.hasTrait(history.NeedsStore) && isWanted(u.system.settings(), history.Store)
 	hasStore := u.system.world.hasUnit(func(other *unit) bool { return other.short == history.Store && other.isPrimary() })
 	isUnserved := needsStore && c.Position.Sequence == levels.Init && !hasStore
 	if isUnserved && !u.hasTrait(history.Simple) && !c.isOver(u.system.world.now()) {

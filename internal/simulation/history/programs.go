@@ -111,7 +111,8 @@ func withPrograms(h History, seed uint64) History {
 		"store_has="+d.traits(), "cache_has="+d.traits(), "front_has="+d.traits())
 	tiers := strings.Join(slices.DeleteFunc(Programs(), func(name string) bool { return !h.Settings.Has(name) }), "|")
 	h.Settings = h.Settings.With(Flush + "=" + d.pick("all||"))
-	isStoreSure := !h.Settings.HasTrait(Store, Optional) && !h.Settings.HasTrait(Store, NoInit) // else no level promises it
+	// With these traits, no level waits for the store.
+	isStoreSure := !slices.ContainsFunc([]Trait{Optional, NoInit, Simple}, func(t Trait) bool { return h.Settings.HasTrait(Store, t) })
 	if isStoreSure && seed%2 == 0 {
 		h.Settings = h.Settings.With("front_has=" + strings.TrimPrefix(h.Settings["front_has"]+","+string(NeedsStore), ","))
 	}

@@ -160,6 +160,9 @@ func rules() map[string]rule {
 		families + "...": {imports: slices.Concat(ofCommands, []string{
 			"cmd/cssc/...", "units", "agent/...", "internal/...", "levels/timeline", "serfcmm/election", "serfcmm/keyring", "go-systemd", "x/sys", "x/term",
 		})},
+		families + "simulate": {imports: slices.Concat(ofCommands, []string{
+			machine, "agent/config", "internal/base/release", "internal/decide/agreed", "internal/linux/process", "go-systemd", "x/sys",
+		})},
 		families + "doctor/checks": {std: pure, imports: []string{"levels", machine, "agent/config", "internal/explain/diagnose", "internal/linux/freespace", "internal/decide/takeover"}},
 
 		"cmd/cssc/cli": {imports: slices.Concat(ofCommands, []string{
@@ -348,10 +351,10 @@ func TestRestrictedCalls(t *testing.T) {
 		starts := slices.Contains([]string{"callback/exec.go", "callback/hooks/run.go", "report/journal.go", "migrate/import_pacemaker.go"},
 			strings.TrimPrefix(s.folder, families)+"/"+s.name) ||
 			s.folder == "agent/resource" || s.folder == "internal/linux/fence" || s.folder == "cmd/cssc-resource" || s.folder == "cmd/cssc-check" ||
-			s.folder == "cmd/cssc-postgresql" || s.folder == "cmd/cssc-drbd" ||
+			s.folder == families+"simulate" || s.folder == "cmd/cssc-postgresql" || s.folder == "cmd/cssc-drbd" ||
 			s.folder == "cmd/cssc-agent" && s.name == "outdated.go"
 		if execs && !starts {
-			t.Errorf("%s imports os/exec: only cssc run-callback, the journals of cssc report (journalctl), resource agents, checks, "+
+			t.Errorf("%s imports os/exec: only cssc run-callback and simulate, the journals of cssc report (journalctl), resource agents, checks, "+
 				"the query of a CIB, cssc-agent outdated and the lab start processes", s)
 		}
 		ast.Inspect(s.file, func(node ast.Node) bool {

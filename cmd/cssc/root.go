@@ -28,6 +28,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/report"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/sequence"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/service"
+	"github.com/cssc-ha/cssc/cmd/cssc/commands/simulate"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/status"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/version"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/witness"
@@ -46,6 +47,7 @@ func rootCommand(a *cli.App) *cobra.Command {
 		keys.Command(a),
 		report.Command(a, rootCommand),
 		service.Command(a),
+		simulate.Command(a),
 		version.Command(a),
 		witness.Command(a),
 	}
@@ -77,6 +79,6 @@ func commandGroups() []struct{ title, commands string } {
 		{"Operate", "switchover drill lock unlock pause resume shutdown start reboot fence alert insync checkpoint"},
 		{"Repair", "sync sequence failover merge voter"},
 		{"Levels and their runs", "members registrations operations events history plot blame"},
-		{"For packages and programs", "attach detach reload run-callback run-hooks completion help"},
+		{"For packages and programs", "attach detach reload run-callback run-hooks simulate completion help"},
 	}
 }

@@ -901,6 +901,33 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 *cssc run-hooks*
 	Run the commands of the _[[hook]]_ entries of *cssc.toml*(5) until terminated. cssc-hooks.service calls this.
 
+*cssc simulate* [*--role* _ROLE_] [*--level* _LEVEL_] [*--force*] *--* _COMMAND_ [_ARGUMENT_ ...]
+	Test the callbacks of a program without root, systemd or a cluster. The command runs the agent's levels and its D-Bus interface on a
+	private bus, for which it needs *dbus-daemon*(1), and starts _COMMAND_ there as a service with the default settings. The simulated node
+	n1 joins as a spare, becomes vice, becomes master, and shuts down: it runs init, promote twice, demote, disqualify and shut. Each call
+	is printed with its answer and its time. The text of this output is not stable.
+
+	The exit status is 1 if a call fails, exceeds its time limit or is never made, or if the program registers nothing, exits early or
+	ignores SIGTERM. *--timeout* replaces the default limit of 90 seconds for each call, the start and the stop. The program has started
+	when it sends _READY=1_, or else 2 seconds after its last registration.
+
+	After a failed call or Ctrl-C the node shuts down at once, so the program still gets its demote. After Ctrl-C it has 5 seconds for that.
+	In the end, all processes that the program has started are killed. A unit that a script names is never stopped or started.
+
+	Checkpoints, health reports, notifications and the status work, and a report of bad health is only printed. Other requests, such as
+	operations, in-sync sets and _GetConfig_, are refused as not simulated. For a program that names its group, give *--group*.
+
+	The program finds the bus in *DBUS_SYSTEM_BUS_ADDRESS*, and only the same user can connect to it. A part of the program that names a bus
+	itself or loses that variable, as through *sudo*(8), reaches the real system bus. A _COMMAND_ that is set-user-ID, set-group-ID or has
+	file capabilities is refused, because *libcssc*(3) would ignore the variable.
+
+	*--role* _ROLE_, *--level* _LEVEL_
+		Start and stop the program like a service that was added with these flags. Default: _all_ and 0.
+
+	*--force*
+		Proceed although this machine has the configuration of a cluster, or an agent has run on it since the boot. The program's promote and
+		demote are real, and could make a second primary or end the real one.
+
 *cssc completion* _SHELL_
 	Print the completion script for _bash_, _zsh_, _fish_ or _powershell_.
 

@@ -91,14 +91,17 @@ func (a *App) selectGroup(cmd *cobra.Command) error {
 		return nil
 	}
 
-	return a.checkGroup(cmd.Context())
+	return a.checkGroup(cmd.Context(), cmd)
 }
 
 // checkGroup believes the files first, so that the commands of a group do not depend on the default group.
-func (a *App) checkGroup(ctx context.Context) error {
+func (a *App) checkGroup(ctx context.Context, cmd *cobra.Command) error {
 	source := map[bool]string{true: "--group", false: "$" + names.GroupVariable}[a.IsGroupNamed]
 	if !names.IsGroup(a.Group) {
 		return Usagef("%s %.80q: want %s", source, a.Group, names.GroupRule)
+	}
+	if cmd.Name() == "simulate" { // it plays the group itself, and must not ask the agent
+		return nil
 	}
 	if loaded, _ := config.Load(names.ConfigDir); slices.Contains(loaded.GroupNames(), a.Group) {
 		return nil

@@ -1,1 +1,2 @@
 recommends: [cssc-agent]
+suggests: [dbus-daemon]

@@ -16,7 +16,7 @@ import (
 const (
 	// unitReadInterval bounds the delay after a lost signal of systemd.
 	unitReadInterval = 5 * time.Second
-	// unitStartInterval separates the reads of a unit for whose start a promote waits.
+	// unitStartInterval separates the reads of a unit for whose start a call waits.
 	unitStartInterval = 20 * time.Millisecond
 )
 
@@ -83,7 +83,7 @@ func (c *Client) primaryHandler(primary *Primary) Handler {
 
 func (c *Client) callPrimary(ctx context.Context, primary *Primary, call Invocation) error {
 	isPromote := call.Sequence == levels.Promote
-	for isPromote && c.isUnitIn(ctx, primary.Unit, "activating", "deactivating") {
+	for (isPromote || call.Owed) && c.isUnitIn(ctx, primary.Unit, "activating", "deactivating") {
 		async.Sleep(ctx, unitStartInterval)
 	}
 	if ctx.Err() != nil {
@@ -93,8 +93,8 @@ func (c *Client) callPrimary(ctx context.Context, primary *Primary, call Invocat
 		return primary.Promote(ctx, call)
 	}
 	err := primary.Demote(ctx, call)
-	if err != nil && c.isUnitIn(ctx, primary.Unit, "inactive", "failed", "activating") {
-		return nil // the primary has ended with its unit
+	if err != nil && !call.Owed && c.isUnitIn(ctx, primary.Unit, "inactive", "failed", "activating") {
+		return nil // the primary has ended with its unit; an owed demote is for a role that the unit may have saved
 	}
 
 	return err

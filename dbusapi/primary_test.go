@@ -314,4 +314,6 @@ func TestPrimaryFollowsItsUnit(t *testing.T) {
 	units.set("failed", 2)
 	invokePart(t, server, 3, levels.Position{Sequence: levels.Demote, Level: 8}, false)
 	wantAnswer(t, answers, "3 true ")
+	invokePart(t, server, 4, levels.Position{Sequence: levels.Demote, Level: 8}, true)
+	wantAnswer(t, answers, "4 false no answer")
 }

@@ -50,7 +50,7 @@ const (
 func runCallbackCommand(a *cli.App) *cobra.Command {
 	options := runOptions{places: cli.PositionFlags{}}
 	cmd := &cobra.Command{
-		Use:                   "run-callback {--primary LEVEL --unit UNIT | --component NAME --init LEVEL …} -- COMMAND [ARGUMENT …]",
+		Use:                   "run-callback --primary LEVEL --unit UNIT -- COMMAND [ARGUMENT …]",
 		DisableFlagsInUseLine: true,
 		Short:                 "Register callbacks and run a command for each call; its exit status is the answer",
 		Long: "With --primary, make UNIT a primary on the master: run COMMAND with CSSC_ACTION=promote or demote. " +
@@ -59,7 +59,7 @@ func runCallbackCommand(a *cli.App) *cobra.Command {
 			"command wrote to standard error is the reason. CSSC_SEQUENCE, CSSC_LEVEL, CSSC_ROLE, " +
 			"CSSC_TERM and other variables describe the call, see cssc(1). cssc run-callback runs " +
 			"until it is terminated; run it as a service with Type=notify.",
-		Example: "  cssc run-callback --primary 3 --unit redis-server.service -- /usr/local/bin/redis-role\n" +
+		Example: "  cssc run-callback --primary 3 --unit redis-server -- /usr/bin/redis-role\n" +
 			"  cssc run-callback --component naming --init 0 --shut last --catch-up \\\n    -- /usr/lib/naming/switch",
 		Args: cobra.ArbitraryArgs,
 

@@ -824,8 +824,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Make this node's agent load its configuration files and its keyring, as *systemctl reload cssc-agent* does. If a file is invalid, the
 	previous configuration stays active. If the keys have changed, the agent restarts; services keep running.
 
-*cssc run-callback* {*--primary* _LEVEL_ *--unit* _UNIT_ | *--component* _NAME_ *--init* _LEVEL_ ...} -- _COMMAND_ [_ARGUMENT_ ...]
-	Register callbacks and run _COMMAND_ for each invocation, across restarts of the agent and the bus. Any exit status but 0 means failed,
+*cssc run-callback* *--primary* _LEVEL_ *--unit* _UNIT_ -- _COMMAND_ [_ARGUMENT_ ...]
+	Register a primary, or callbacks with *--component* and their levels, and run _COMMAND_ for each invocation, across restarts of the agent and the bus. Any exit status but 0 means failed,
 	with the last line on standard error as the reason. Run it as a service with *Type=notify*.
 
 	With *--demote*, cssc kills that service if the master's lease ends before the command has succeeded. This ends only what runs in the unit

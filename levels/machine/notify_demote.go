@@ -113,15 +113,18 @@ func (t *tracker) listEnding(unit string, hung []levels.ClientID) {
 		lacksRole[missed.Component] = lacksRole[missed.Component] || missed.Position.Sequence == levels.Promote
 	}
 	isDemoted := map[string]bool{}
+	hasPromote := map[string]bool{}
 	for _, r := range t.Registrations {
+		hasPromote[r.Component] = hasPromote[r.Component] || r.Position.Sequence == levels.Promote
 		if demotesUnit(&r, unit) && !lacksRole[r.Component] {
 			isDemoted[r.Component] = true
 			t.Ending = append(t.Ending, endingCallback{Registration: r, Ended: unit, IsDue: true, IsHung: slices.Contains(hung, r.Client)})
 		}
 	}
 	for _, r := range t.Registrations {
+		promotes := r.Position.Sequence == levels.Promote || r.MakesMaster && !hasPromote[r.Component]
 		isConcerned := isDemoted[r.Component] || len(isDemoted) > 0 && r.Unit == unit && !lacksRole[r.Component]
-		if r.Position.Sequence == levels.Promote && isConcerned {
+		if promotes && isConcerned {
 			t.Ending = append(t.Ending, endingCallback{Registration: r, Ended: unit})
 			t.CatchUps = append(t.CatchUps, catchUp{Registration: r})
 		}
@@ -202,7 +205,7 @@ func (t *tracker) reportUnpromotable(e *endingCallback) {
 	r, isPresent := t.present(e)
 	_, isWanted := t.activeTarget(e.Unit)
 	hasPromote := slices.ContainsFunc(t.Ending, func(other endingCallback) bool {
-		return other.Ended == e.Ended && other.Position.Sequence == levels.Promote
+		return other.Ended == e.Ended && other.Position.Sequence != levels.Demote
 	})
 	if isPresent && isWanted && !hasPromote && t.role == levels.RoleMaster && !t.targets.RunsOnAllNodes(e.Unit) {
 		reason := "it was demoted, but not stopped, and has no promote callback; run: " + advice.RestartService + shell.Quote(e.Unit)

@@ -23,6 +23,8 @@ type callRecord struct {
 	returnOwedSince time.Duration
 	// misreportedSince is 0 unless the status of its node is wrong about it.
 	misreportedSince time.Duration
+	// pinged is the process that the agent has begun to demote for a stop or a restart, until a sequence promotes it.
+	pinged *program
 }
 
 // isMandatoryTier reports whether the sequences of a role depend on the unit's callbacks.
@@ -78,8 +80,12 @@ func (j *judge) noteCall(g *program, c *call) {
 	isSame := func(old *call) bool {
 		return old.Position == c.Position && old.Info.Role == c.Info.Role && old.Info.Term == c.Info.Term && old.isOK && old.acceptedAt != 0
 	}
+	if c.leadsToMaster() && !c.CatchUp {
+		u.pinged = nil
+	}
+	isEnding := u.pinged == g // it is demoted alone, and promoted again if it survives
 	makesMaster := c.leadsToMaster() || c.Position.Sequence == levels.Init && u.system.electedAt != 0 // that one outlasts the role
-	if c.CatchUp && (!u.hasTrait(history.CatchUp) && !makesMaster || g.isPrimary && slices.ContainsFunc(g.calls, isSame)) {
+	if c.CatchUp && (!u.hasTrait(history.CatchUp) && !makesMaster || g.isPrimary && !isEnding && slices.ContainsFunc(g.calls, isSame)) {
 		j.fail(InvariantLeftAlone, "needless-call", m, "replays %v to %s", c.Position, u.short)
 	}
 	if first := u.callbackLevels(c.Position.Sequence)[0]; u.isMandatoryTier() && c.leadsToMaster() && first < c.Position.Level &&
@@ -90,7 +96,7 @@ func (j *judge) noteCall(g *program, c *call) {
 		if c.CatchUp && other.isMandatoryTier() && other.program != nil && j.isCatchingUpBelow(other.program, c) {
 			j.fail(InvariantInOrder, "early-call", m, "replays %v to %s while %s catches up at a lower level", c.Position, u.short, other.short)
 		}
-		if c.CatchUp || !j.isAwaited(other, c) {
+		if c.CatchUp || isEnding && c.Position.Sequence == levels.Demote && other != u || !j.isAwaited(other, c) {
 			continue
 		}
 		for _, level := range other.callbackLevels(c.Position.Sequence) {
@@ -145,7 +151,7 @@ func (j *judge) noteProgramStop(u *unit) {
 		if !hasShut && !u.isKilled && !u.hasTrait(history.Optional) && !slices.Contains(s.run.primaries, u.name) && g.isRegistered {
 			j.fail(InvariantInOrder, "skipped-call", s.machine, "stops %s before its shut callback", u.name)
 		}
-	case !u.isMandatoryTier(), s.electedAt == 0, g.hasDemoted():
+	case !u.isMandatoryTier(), s.electedAt == 0, g.hasDemoted() && u.pinged != g:
 		j.fail(InvariantLeftAlone, "needless-kill", s.machine, "ends %s, which is optional or a standby", u.name)
 	default:
 		u.returnOwedSince = j.world.now()

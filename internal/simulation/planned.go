@@ -18,3 +18,24 @@ func (b busPort) IsSilent(_ context.Context, client levels.ClientID) bool {
 
 	return false
 }
+
+// notePlannedEnd precedes a stop or restart for an operator. A primary that has had time to answer its last call must have got its demote.
+func (j *judge) notePlannedEnd(u *unit) {
+	m := u.system.machine
+	g := u.program
+	if !u.isExclusivePrimary() || !u.isActive() || !g.isRegistered || !j.keepsLease(m) || m.agent() == nil {
+		return
+	}
+	last := g.calls[len(g.calls)-1]
+	isSettled := last.isOK && last.acceptedAt != 0 && j.world.now()-last.acceptedAt > ownStatusTime
+	if status := m.agent().agent.Status(); isSettled && last.leadsToMaster() && status != nil && status.Run == nil {
+		j.fail(InvariantInOrder, "skipped-call", m, "ends the primary %s on purpose without its demote", u.short)
+	}
+}
+
+// noteUnlistedStop precedes a stop outside the levels. It is planned if the configuration no longer has the service.
+func (j *judge) noteUnlistedStop(u *unit) {
+	if u.isProgram() && !isWanted(u.system.settings(), u.short) {
+		j.notePlannedEnd(u)
+	}
+}

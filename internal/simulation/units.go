@@ -164,6 +164,9 @@ func (f unitsPort) Stop(ctx context.Context, action levelsmachine.StopUnits) ([]
 func (u *unit) stopJob(action levelsmachine.StopUnits) job {
 	isWanted := func(target levels.Target) bool { return slices.Contains(u.system.systemd.members[target], u.name) }
 	u.checkOwner()
+	if action.Task == 0 {
+		u.system.world.judge.noteUnlistedStop(u)
+	}
 	switch {
 	case action.Overdue > 0 && u.survivesKill():
 		return u.survivor
@@ -247,6 +250,7 @@ func (f unitsPort) Restart(ctx context.Context, name string) error {
 			return errNotRestarted
 		}
 		if u.isActive() {
+			f.p.world.judge.notePlannedEnd(u)
 			u.stop(bySystem)
 			u.isRestarting = true
 		}

@@ -3,7 +3,9 @@
 package clients_test
 
 import (
+	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -46,7 +48,35 @@ func TestTrialSimulateAsNobody(t *testing.T) {
 			}
 		}
 	}
+	simulatePrimaries(t, n2, dir)
 	p.waitLog(n1, 1)
 	p.waitLog(n2, 0)
 	p.waitHealthy()
+}
+
+// simulatePrimaries runs the examples of a primary as nobody. Each has the file "open" from its promote to its demote.
+func simulatePrimaries(t *testing.T, node *lab.Node, dir string) {
+	t.Helper()
+	const examples = "contrib/examples/primary"
+	inC := filepath.Join(t.TempDir(), "door")
+	harness.RunOnHost(t, "cc", "-o", inC, harness.SourcePath(t, examples, "primary.c"), "-I"+harness.SourcePath(t, "contrib/libcssc"),
+		"-L"+harness.SourcePath(t, "build/porter/libcssc"), "-lcssc", "-lsystemd")
+	calls := regexp.MustCompile(`(?s)^[^:]*elected master[^:]*door at promote:3: done[^:]*door at demote:8: done[^:]*$`)
+	for language, program := range map[string]string{
+		"c":      inC,
+		"go":     lab.BuildProgram(t, "./"+examples+"/go"),
+		"python": harness.SourcePath(t, examples, "primary.py"),
+	} {
+		node.Copy(t, program, "/usr/local/bin/door-"+language)
+		output := node.Run(t, "sh", "-ec", "cd "+dir+"; "+harness.AsNobody+"cssc simulate --force -- door-"+language+"; test ! -e open")
+		if !calls.MatchString(output) {
+			t.Errorf("the primary in %s: want one promote and one demote, got:\n%s", language, output)
+		}
+	}
+	// The unit is a real one, which must keep running although the demote fails.
+	const script = "cssc simulate --force -- cssc run-callback --primary 3 --unit porter-go.service -- sh -c 'test $CSSC_ACTION = promote'"
+	output, code, err := node.Exec("sh", "-c", harness.AsNobody+script)
+	if err != nil || code != cli.Failed || !strings.Contains(output, "porter-go at demote:8 has failed") {
+		t.Errorf("the script: status %d, %v; want a failed demote:\n%s", code, err, output)
+	}
 }

@@ -45,10 +45,11 @@ func startBus() (string, error) {
 		return "", cli.Fail(cli.Unreachable, fmt.Errorf("simulate: start the private bus: %w", err), "install the package dbus-daemon")
 	}
 	var said []string
-	for lines := bufio.NewScanner(output); lines.Scan(); said = append(said, lines.Text()) {
+	for lines := bufio.NewScanner(output); lines.Scan(); {
 		if strings.HasPrefix(lines.Text(), "unix:") {
 			return lines.Text(), nil
 		}
+		said = append(said, lines.Text())
 	}
 
 	return "", cli.Fail(cli.Unreachable, fmt.Errorf("simulate: start the private bus: dbus-daemon has exited: %s", strings.Join(said, " ")))

@@ -83,6 +83,9 @@ func (l *loop) releaseRole(to levels.NodeID) {
 
 // invoke sends a callback. If the bus refuses it, it has failed at once.
 func (l *loop) invoke(call machine.Invoke) {
+	if l.Startup.MustResume() { // the levels may not know yet that the lease has ended, and they repeat the call when they resume
+		return
+	}
 	up := call.Position.Sequence == levels.Promote || call.Position.Sequence == levels.Init
 	makesPrimary := up && call.Info.Role == levels.RoleMaster
 	err := l.Election.RequireLease(makesPrimary, "call a component")

@@ -294,7 +294,7 @@ func (t *tracker) unreadyComponents(hasEnded func(unit string) bool) (members []
 		case c.Failure != "":
 			add(&c.Registration, levels.OutcomeFailed, c.Failure)
 		case c.isOwed():
-			add(&c.Registration, levels.OutcomeWaiting, fmt.Sprintf(advice.CallbackOwed, "is owed"))
+			add(&c.Registration, levels.OutcomeWaiting, fmt.Sprintf(advice.CallbackOwed, "is owed", levels.Demote))
 		case c.IsGated:
 			add(&c.Registration, levels.OutcomeWaiting, reasonGated)
 		}

@@ -210,7 +210,7 @@ func (t *tracker) endCatchUp(call *MasterCall, reason string) {
 		if c := &t.CatchUps[i]; keyOf(&c.Registration) == keyOf(&call.Registration) {
 			c.Failure = fmt.Sprintf("its catch-up failed at %v: %s", c.Position, reason)
 			if c.isOwed() {
-				c.Failure = fmt.Sprintf(advice.CallbackOwed, "has failed: "+reason)
+				c.Failure = fmt.Sprintf(advice.CallbackOwed, "has failed: "+reason, levels.Demote)
 			}
 			c.RetryAt = t.now.Add(recovery.Doubling(c.Attempts, firstRetryDelay, maxRetryDelay))
 		}

@@ -3,7 +3,6 @@ package machine
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -18,6 +17,9 @@ import (
 //   - A call of init waits until the master has reached the level below. This holds on the master too.
 //
 // A program that a promote to master has reached gets its init at once, because the promote waits for that.
+
+// unlimited is above every height.
+const unlimited = 1 << 16
 
 // initGate says which calls of init the master is ready for.
 type initGate struct {
@@ -106,8 +108,8 @@ func (t *tracker) beginCatchUps(open []MasterCall, gate initGate) (due []levels.
 	}
 	isReached := t.reachedByPromote()
 	// These are the highest levels at which a call of init, and one of the role, may begin.
-	initLimit := math.MaxInt
-	roleLimit := math.MaxInt
+	initLimit := unlimited
+	roleLimit := unlimited
 	for _, c := range calls {
 		isOfInit := c.Position.Sequence == levels.Init
 		isUrgent := c.isOwed() || isOfInit && isReached[c.Client]

@@ -17,7 +17,7 @@ func python(lines ...string) string {
 
 // pythonPrimary returns the command of a primary whose calls are testdata/work.
 func pythonPrimary(name string) string {
-	return python(`work = lambda step: lambda call: subprocess.run(['work', '`+name+`', step], check=True) and None`,
+	return python(`work = lambda step: lambda call: subprocess.run(['work', '`+name+`', step, str(call.role)], check=True) and None`,
 		`c.register('`+name+`', 'demote', 6, work('demote'))`,
 		`c.register('`+name+`', 'promote', 4, work('promote'))`)
 }
@@ -59,7 +59,7 @@ func TestTrialDemoteBlocksNoFailover(t *testing.T) {
 	s.install("app", pythonPrimary("app"), "")
 	s.install("db", "sh -c 'systemd-notify --ready; exec sleep infinity'", "NotifyAccess=all\n")
 	s.Expect(master, 0, "cssc service add app --role all --level 0 --yes")
-	s.Expect(master, 0, "cssc service add db --level 2 --check 'test ! -e /run/db-broken' --yes")
+	s.Expect(master, 0, "cssc service add db --level 2 --yes")
 	s.WaitCheck(0, "")
 	roles := s.WaitRoles()
 	s.failDemote(master, "app")
@@ -69,10 +69,14 @@ func TestTrialDemoteBlocksNoFailover(t *testing.T) {
 
 	primary := harness.NodeOf(t, master).MainPID("app")
 	from := len(s.ReadShared(callsFile))
-	master.Run(t, "touch", "/run/db-broken")
-	awaitCall(s.Cluster, from, roles.Vice.Name+" app promote begin")
+	s.TouchShared("/lab/fail-" + master.Name + "-db-start")
+	master.Signal(t, "db", "KILL")
+	awaitCall(s.Cluster, from, roles.Vice.Name+" app promote begin master")
 	harness.AwaitSuccess(t, roles.Vice, "systemctl is-active db")
 	s.Expect(master, 1, "test -d /proc/"+primary)
+	if calls := s.ReadShared(callsFile)[from:]; strings.Contains(calls, master.Name+" app promote begin master") {
+		t.Errorf("the failover was undone at first:\n%s", calls)
+	}
 }
 
 // TestTrialHungPromoteCostsItsLimitOnce allows the undone switchover less than twice the limit of 20 s.
@@ -86,7 +90,9 @@ func TestTrialHungPromoteCostsItsLimitOnce(t *testing.T) {
 	s.TouchShared("/lab/hold-" + vice.Name + "-app-promote")
 	s.Expect(master, 1, "timeout 34 cssc switchover --yes")
 	s.RemoveShared("/lab/hold-" + vice.Name + "-app-promote")
-	s.RequireRole(master, "master")
+	if now := s.WaitRoles().Master; now != master {
+		t.Errorf("%s is master, want %s again", now.Name, master.Name)
+	}
 }
 
 // TestTrialClosedClientEndsItsCallbacks

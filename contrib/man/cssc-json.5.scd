@@ -87,11 +87,13 @@ registrations[].timeout                        duration, optional
 registrations[].on_failure                     string, optional
 registrations[].catch_up                       boolean, optional
 registrations[].no_catch_up                    boolean, optional
+registrations[].makes_master                   boolean, optional
 registrations[].primary                        boolean, optional
 registrations[].part_of                        number, optional
 registrations[].caller                         string, optional
 registrations[].ends_with_unit                 boolean, optional
 registrations[].pid                            number, optional
+registrations[].since                          instant, optional
 members[]                                      object
 members[].unit                                 string
 members[].target                               string

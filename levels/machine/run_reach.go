@@ -2,6 +2,7 @@ package machine
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 
@@ -22,12 +23,30 @@ type plannedStop struct {
 	Mirror int           `json:"mirror"`
 }
 
+// memberCallbacks returns the callbacks of members. One that has named another unit than its own needs both, and is listed for each.
+func (m *Machine) memberCallbacks() iter.Seq[*levels.Registration] {
+	return func(yield func(*levels.Registration) bool) {
+		for r := range m.callbacks.knownCallbacks() {
+			if m.targets.IsMember(r.Unit) && isTracked(r) && !yield(r) {
+				return
+			}
+			if m.targets.IsMember(r.Caller) {
+				ofCaller := *r
+				ofCaller.Unit = r.Caller
+				if !yield(&ofCaller) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // callbackLevels returns the indexes of the levels at which the run calls each member.
 func (m *Machine) callbackLevels(run *RunState) map[string][]int {
 	calledAt := map[string][]int{}
-	for r := range m.callbacks.knownCallbacks() {
+	for r := range m.memberCallbacks() {
 		index, inside := run.LevelRange.Index(r.Position.Level)
-		if r.Position.Sequence == run.Sequence && inside && m.targets.IsMember(r.Unit) && isTracked(r) {
+		if r.Position.Sequence == run.Sequence && inside {
 			calledAt[r.Unit] = append(calledAt[r.Unit], index)
 		}
 	}
@@ -119,10 +138,7 @@ func (m *Machine) missedCallbacks() (missed []levels.MissedCallback) {
 	}
 	reasons := map[place]string{}
 	isUnreachable := map[registrationKey]bool{}
-	for r := range m.callbacks.knownCallbacks() {
-		if !m.targets.IsMember(r.Unit) || !isTracked(r) {
-			continue
-		}
+	for r := range m.memberCallbacks() {
 		at := place{r.Unit, r.Position, m.catchesUpInUnit(r)}
 		reason, isKnown := reasons[at]
 		if !isKnown {

@@ -69,6 +69,7 @@ func TestTrialPlannedEndDemotes(t *testing.T) {
 	harness.AwaitSuccess(t, master, "test -e /run/ledger-demotes && ! cssc status --check")
 	master.Run(t, "systemctl", "kill", "--signal=KILL", "cssc-agent")
 	restart.Wait(t)
+	harness.AwaitSuccess(t, master, "cssc checkpoint get ledger") // the next agent runs
 	master.Run(t, "rm", "/run/ledger-hold")
 	requireWord("killed-agent")
 	if after := harness.MainPIDs(t, master, "ledger"); after != before {
@@ -88,4 +89,31 @@ func TestTrialPlannedEndDemotes(t *testing.T) {
 	master.Run(t, "systemctl", "daemon-reload")
 	c.Expect(master, 1, "cssc service restart ledger --node "+master.Name)
 	requireWord("refused")
+}
+
+// TestTrialPlannedEndOfANamedUnit
+//
+// Goal: a script demotes the server that it has named before that is ended, and promotes it once after each start.
+func TestTrialPlannedEndOfANamedUnit(t *testing.T) {
+	t.Parallel()
+	c := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 2}, harness.CalmLease)
+	for _, node := range c.Members() {
+		node.WriteScript(t, "/usr/local/bin/switch", "#!/bin/sh\nprintf '%s ' $CSSC_ACTION $(systemctl is-active server) >>/run/actions\n")
+		node.WriteFile(t, "/etc/systemd/system/server.service", "[Service]\nExecStart=sleep infinity\n")
+		node.WriteFile(t, "/etc/systemd/system/switch.service",
+			"[Service]\nType=notify\nExecStart=cssc run-callback --primary 2 --unit server.service -- /usr/local/bin/switch\n")
+	}
+	c.Boot(t)
+	roles := c.WaitStable()
+	c.Expect(roles.Master, 0, "for unit in server switch; do cssc service add $unit --role all --level 0 --yes || exit; done")
+	for _, command := range []string{
+		"cssc service restart server", "cssc service restart switch", "cssc service stop server --yes && cssc service start server --yes",
+	} {
+		c.WaitCheck(0, "")
+		c.Expect(roles.Master, 0, "rm /run/actions; "+command)
+		harness.AwaitSuccess(t, roles.Master, "grep promote /run/actions")
+		c.WaitCheck(0, "")
+		c.Expect(roles.Master, 0, "cat /run/actions", "^demote active promote active $")
+		c.RequireSameMaster(roles)
+	}
 }

@@ -3,6 +3,7 @@ package agent
 import (
 	"github.com/cssc-ha/cssc/agent/internal/features/alerts"
 	"github.com/cssc-ha/cssc/agent/internal/features/applying"
+	"github.com/cssc-ha/cssc/agent/internal/features/buswatch"
 	"github.com/cssc-ha/cssc/agent/internal/features/checkpoints"
 	"github.com/cssc-ha/cssc/agent/internal/features/configuring"
 	"github.com/cssc-ha/cssc/agent/internal/features/eventlog"
@@ -73,6 +74,7 @@ func addFeatures(h *host.Host, ports *Ports, options *Options) (f features) {
 	supervise.Add(h, ports.DialChecker)
 	alerts.Add(h, ports.Alerts, ports.Store)
 	groups.Add(h)
+	buswatch.Add(h, ports.Bus)
 	nodewatch.Add(h)
 	standbys.Add(h)
 	programs.Add(h, ports.Programs)

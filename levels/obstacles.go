@@ -48,6 +48,8 @@ func (n *NodeView) TakeoverObstacles() []Problem {
 		add(true, NewProblem(kind, "it "+n.Trouble+", although it is no longer master; find out what blocks the stop, or reboot it"))
 	case ProblemGuardStopped, ProblemUnitsOutdated:
 		add(true, NewProblem(kind, fmt.Sprintf(advice.SuccessorTakesNoRole, n.Trouble), advice.Doctor))
+	case ProblemSystemdFailed: // its text has the cure
+		add(true, NewProblem(kind, "it "+n.Trouble))
 	case ProblemStandInStopped:
 		add(true, advise(advice.SuccessorWithoutStandIn, n.Trouble))
 	default:

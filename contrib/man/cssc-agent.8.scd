@@ -103,6 +103,13 @@ not start there. The only voter cannot hand over if its own disk fails, because 
 
 A standby with a full /run is unhealthy (check _space:/run_), since services need that directory to start.
 
+## The system bus
+
+Without the bus, or without an answer from systemd, the agent can neither start units nor call programs. After 10 s all nodes report
+_systemd-failed_ with the cure. The node then takes no role, and a vice loses its role unless the cluster is paused. A master keeps its
+role, because its services still run. A bus that hangs is noticed within about two and a half minutes, or at an election: an elected node
+starts nothing until the bus and systemd have answered, and gives the role back after 10 s.
+
 ## Unreachable nodes
 
 The status shows a node as _silent_ within one lease after its last answer. That takes two leases for an observer, or without a master.

@@ -92,13 +92,14 @@ func BarsTakeover(kind levels.ProblemKind) bool {
 	return slices.Contains([]levels.ProblemKind{
 		levels.ProblemLeftoverUnits, levels.ProblemCannotVote, levels.ProblemGuardStopped, levels.ProblemUnitsOutdated,
 		levels.ProblemConfigNotInstalled, levels.ProblemHeld, levels.ProblemPromoteFailed, levels.ProblemStandInStopped,
+		levels.ProblemSystemdFailed,
 	}, kind)
 }
 
 // Reason returns the problem that matters most, or zero. Gossip has room for one.
 func (holds Holds) Reason() (reason levels.Problem) {
 	kinds := []levels.ProblemKind{
-		levels.ProblemLeftoverUnits, levels.ProblemAwaitsStop, levels.ProblemCannotVote, levels.ProblemGuardStopped,
+		levels.ProblemLeftoverUnits, levels.ProblemAwaitsStop, levels.ProblemCannotVote, levels.ProblemSystemdFailed, levels.ProblemGuardStopped,
 		levels.ProblemUnitsOutdated, levels.ProblemConfigNotInstalled, levels.ProblemHeld, levels.ProblemPromoteFailed,
 		levels.ProblemStandInStopped, levels.ProblemStrayUnits, levels.ProblemMemberFailed, levels.ProblemDiskSlow,
 	}

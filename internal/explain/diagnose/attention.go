@@ -31,7 +31,8 @@ func Standing(status *levels.Status) []levels.Problem {
 	if len(status.LostTargets) > 0 {
 		list = append(list, advise(advice.TargetStopped, targetText(status.LostTargets)).WithNode(status.Node))
 	}
-	list = slices.Concat(list, pauseProblems(status), stoppedProblems(status), clusterProblems(status), ownProblems(status))
+	list = slices.Concat(list, pauseProblems(status), stoppedProblems(status), clusterProblems(status), busProblems(status),
+		ownProblems(status))
 	for i := range list {
 		list[i] = InGroup(status.Group, excuseIdle(status, list[i]))
 	}

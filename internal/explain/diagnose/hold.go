@@ -39,6 +39,17 @@ func Uninstalled(status *levels.Status) (list []levels.Problem) {
 	return list
 }
 
+// busProblems names the nodes whose agent cannot start units or call programs. cssc does not work there, so the others must show the cure.
+func busProblems(status *levels.Status) (list []levels.Problem) {
+	for _, node := range status.Nodes {
+		if own := takeover.Reported(&node); node.Alive && own.Kind == levels.ProblemSystemdFailed {
+			list = append(list, levels.NewProblem(own.Kind, string(node.Node)+" cannot start or stop services: it "+own.Text).WithNode(node.Node))
+		}
+	}
+
+	return list
+}
+
 func lacksConfiguration(node levels.NodeView) bool {
 	return node.Alive && problemKind(node) == levels.ProblemConfigNotInstalled
 }

@@ -52,7 +52,7 @@ func TestNoReasonPromisesAHeldTakeover(t *testing.T) {
 	}
 	for _, kind := range []levels.ProblemKind{
 		levels.ProblemCannotVote, levels.ProblemGuardStopped, levels.ProblemUnitsOutdated, levels.ProblemConfigNotInstalled,
-		levels.ProblemPromoteFailed, levels.ProblemStandInStopped,
+		levels.ProblemPromoteFailed, levels.ProblemStandInStopped, levels.ProblemSystemdFailed,
 	} {
 		holds[kind] = func(s *levels.Status) { s.Nodes[1].Problem = levels.NewProblem(kind, "cause") }
 	}

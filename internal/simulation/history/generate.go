@@ -160,6 +160,7 @@ func Remedies() []string {
 // Kinds returns the names of all kinds of steps that seeds draw.
 func Kinds() []string {
 	names := []string{"settle", "back-up", "restore", "migrate", "no-adapter", "stop-unit", "upgrade-unit", "slow-save", "stop-keepalived"}
+	names = append(names, "no-bus")
 	for _, k := range slices.Concat(faultKinds(), commandKinds(), networkKinds(), programKinds(""), fileKinds("")) {
 		if !slices.Contains(names, k.name) {
 			names = append(names, k.name)
@@ -203,7 +204,7 @@ func Generate(seed uint64) History {
 	}
 	for _, extend := range []func(History, uint64) History{
 		withEpisodes, withWitness, withOldTool, withNetworks, withStandIn, withGroup, withPrograms, withMaintenance,
-		withFiles, withSharedDisk, withRotations,
+		withFiles, withSharedDisk, withRotations, withLostBus,
 	} {
 		h = extend(h, seed)
 	}

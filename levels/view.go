@@ -55,6 +55,8 @@ type View struct {
 	Recovery RecoveryView `json:"-"`
 	// NodeHealth is that of the last ChecksObserved.
 	NodeHealth NodeHealth `json:"-"`
+	// PrimaryRestarts are those on this node.
+	PrimaryRestarts PrimaryRestarts `json:"-"`
 }
 
 // Phase says what a run is doing. The zero value is unknown.

@@ -46,6 +46,7 @@ type (
 		// Complete means that init has finished, whatever Reached says. Ready means that promote
 		// has finished as well, so the master's services can be used.
 		Complete, Ready bool
+		Restarts        levels.PrimaryRestarts `json:",omitzero"`
 	}
 	// RoleHoldersObserved reports the gossip state of the master and the vice. A zero value stands
 	// for an unknown node and for this node. Gossip lags by a second or two, so the machine uses it

@@ -277,7 +277,7 @@ func (m *Machine) applyObservation(ev Event) {
 	case RoleChanged:
 		m.roleChanged(ev)
 	case MasterProgress:
-		m.state.MasterProgress = ev
+		m.noteProgress(ev)
 	case RoleHoldersObserved:
 		m.state.RoleHolders = ev
 	case ClientVanished:

@@ -78,6 +78,9 @@ type Snapshot struct {
 	ReadyMaster ReadyMaster  `json:"ready_master,omitzero"`
 	// Followers are the registrations for Reconnect and NodeChange, sorted by ID.
 	Followers []follower `json:"followers,omitempty"`
+	// Restarts are those of this node's primaries, SeenRestarts those of another master.
+	Restarts     levels.PrimaryRestarts `json:"primary_restarts,omitzero"`
+	SeenRestarts seenRestarts           `json:"seen_restarts,omitzero"`
 	// NodeWatch is nil until the first registration for NodeChange.
 	NodeWatch *nodeWatch `json:"node_watch,omitempty"`
 	// StoppedUnits are the units of components that the last shut has stopped. The next start starts them again and waits

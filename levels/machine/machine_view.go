@@ -50,7 +50,7 @@ func (m *Machine) ViewSummary() *levels.View {
 	view := &levels.View{
 		Node: m.state.Config.Node, Cluster: m.state.Config.Cluster, State: m.state.State, Role: m.state.Role, Term: m.state.Term,
 		Master: m.state.Master, Vice: m.state.Vice, Qualified: m.state.Qualified, Ready: m.state.Ready, MasterReady: m.masterReady(),
-		Reached: m.state.Reached, ReachedAny: m.state.ReachedAny, Run: m.runView(),
+		Reached: m.state.Reached, ReachedAny: m.state.ReachedAny, Run: m.runView(), PrimaryRestarts: m.state.Restarts,
 		Syncing:       m.state.Sync != nil,
 		Registrations: []levels.Registration{},
 		Members:       []levels.MemberView{},

@@ -142,6 +142,7 @@ func (m *Machine) masterCallDone(ev CallbackDone) (found bool, err error) {
 		reason = givenReason(ev.Message)
 	}
 	m.tracker().endCatchUp(&m.state.MasterCalls[i], reason)
+	m.countRestart(&m.state.MasterCalls[i])
 	m.endMasterCalls(func(c *MasterCall) bool { return c.Tag == ev.Tag }, reason)
 
 	return true, nil

@@ -6,11 +6,12 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// A registration for Reconnect is called once for each master, on any node. The call at a level begins when
+// A registration for Reconnect is called on any node: once for each master, and again after the restart of a primary
+// (notify_restart.go). The call at a level begins when
 //
 //   - the master has reached that level of its promote or init,
 //   - this node has reached that level of its init, and
-//   - no call of a lower level is open on this node.
+//   - no call of a lower level, and no earlier one of the registration, is open on this node.
 
 // reconnectState is the newest master that a registration has been or will be called for.
 type reconnectState struct {
@@ -37,7 +38,8 @@ func (m *Machine) advanceReconnect() {
 	}
 	for i := range m.state.Followers {
 		f := &m.state.Followers[i]
-		if state := &f.Reconnect; state.IsDue && f.Position.Level.Rank() == lowest {
+		isOpen := func(c MasterCall) bool { return c.Registration.ID == f.ID }
+		if state := &f.Reconnect; state.IsDue && f.Position.Level.Rank() == lowest && !slices.ContainsFunc(m.state.MasterCalls, isOpen) {
 			m.openMasterCall(f.ID, levels.InvocationView{Failover: state.Failover, Initial: state.Initial})
 			*state = reconnectState{Master: state.Master, Term: state.Term}
 		}

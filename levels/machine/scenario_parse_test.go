@@ -201,6 +201,9 @@ func (s *scenarioRunner) gate(word string, named map[string]string) MasterProgre
 	if word == "promote" {
 		progress.Complete = true
 	}
+	if count, rank, isGiven := strings.Cut(named["restarts"], "@"); isGiven {
+		progress.Restarts = levels.PrimaryRestarts{Count: uint32(s.number(count)), Rank: uint8(s.number(rank))}
+	}
 	if text := named["reached"]; text != "" {
 		level, err := levels.ParseLevel(text)
 		s.requireNoError(err)

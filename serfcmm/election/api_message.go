@@ -61,6 +61,9 @@ type Progress struct {
 	Started bool
 	// Complete reports that init has ended, Ready that the services are ready for use.
 	Complete, Ready bool
+	// Restarts and RestartRank are the master's levels.PrimaryRestarts.
+	Restarts    uint32
+	RestartRank uint8
 }
 
 // Readiness is what a node reports to the election.

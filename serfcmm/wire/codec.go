@@ -86,7 +86,7 @@ func Append(dst []byte, envelope *Envelope) ([]byte, error) {
 	dst = appendFields(dst, m)
 	size := len(appendLaterFields(dst, m)) - begin
 	var buffer [maxMarks]byte
-	marks := appendMarks(buffer[:0], m.Marks, MaxSize-size)
+	marks := appendMarks(buffer[:0], m, MaxSize-size)
 	room := MaxSize - len(marks)
 	dst = appendLaterFields(appendSummary(dst, tagSummary, m.Summary, room-size), m)
 	dst = append(appendSummary(dst, tagCause, m.SummaryCause, room-(len(dst)-begin)), marks...)

@@ -43,8 +43,10 @@ const (
 	tagSeenVoter = 27 // an ID, as varint
 	tagSeenSaves = 28 // a count, as varint
 	tagCopy      = 29 // empty
+	tagRestarts  = 30 // a count of 32 bits, as varint
+	tagRank      = 31 // a number from 1 to 255, as varint
 
-	newestTag = tagCopy
+	newestTag = tagRank
 	voteSize  = 9
 )
 
@@ -234,6 +236,10 @@ func readField(r *reader, tag byte, m *election.Message) {
 		m.Readiness.IsStale = true
 	case tagCause:
 		m.SummaryCause = r.bytes(uint64(len(r.rest)))
+	case tagRestarts:
+		m.Progress.Restarts = uint32(r.positive(1<<32-1, "an invalid count of restarts"))
+	case tagRank:
+		m.Progress.RestartRank = uint8(r.positive(maxByte, "an invalid rank"))
 	default:
 		readMarksField(r, tag, &m.Marks)
 	}

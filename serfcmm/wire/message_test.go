@@ -23,7 +23,7 @@ func full() Envelope {
 			Readiness: election.Readiness{Qualified: true, Up: true, Faults: 2, InBackoff: true, IsStale: true}, Refusal: election.RefusalPromised,
 			Remaining: 1500 * time.Millisecond, MasterTerm: 6, Master: "n1", Unproven: true, Lease: 2 * time.Second,
 			Released: 5, Target: "n3", Vice: "n2",
-			Progress:      election.Progress{Reached: 3, Started: true, Complete: true, Ready: true},
+			Progress:      election.Progress{Reached: 3, Started: true, Complete: true, Ready: true, Restarts: 300, RestartRank: 4},
 			MasterChanges: []time.Duration{time.Second, time.Minute},
 			Voter:         0x11, Cluster: 0x22, Record: election.RecordNumber{Term: 7, Version: 300},
 			Votes: []election.VoteShare{{ID: 0x11, Votes: 2}, {ID: 0x33, Votes: 1}}, Leaving: true, MayLeave: true,
@@ -45,6 +45,8 @@ func untagged(envelope Envelope) Envelope {
 	m.PauseLeft, m.MasterIsOff, m.Window, m.Extends, m.Right = 0, false, 0, 0, 0
 	m.Resignation, m.Readiness.InBackoff, m.Readiness.IsStale, m.SummaryCause = 0, false, false, ""
 	m.Marks = election.Marks{}
+	m.Progress.Restarts = 0
+	m.Progress.RestartRank = 0
 
 	return envelope
 }

@@ -163,6 +163,7 @@ func (m *Machine) NoteProgress(action election.MasterProgressed) []machine.Event
 	m.progress = machine.MasterProgress{
 		Master: levels.NodeID(action.Master), Term: levels.Term(action.Term), Started: action.Progress.Started,
 		Reached: levels.Level(action.Progress.Reached), Complete: action.Progress.Complete, Ready: action.Progress.Ready,
+		Restarts: levels.PrimaryRestarts{Count: action.Progress.Restarts, Rank: action.Progress.RestartRank},
 	}
 	if !m.followsElection {
 		return nil

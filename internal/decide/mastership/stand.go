@@ -84,12 +84,20 @@ func isGivingUpRole(view *levels.View) bool {
 func Progress(view *levels.View) election.Progress {
 	isMaster := view.Role == levels.RoleMaster
 	isUp := view.State == levels.StateUp
+	progress := election.Progress{Restarts: view.PrimaryRestarts.Count, RestartRank: view.PrimaryRestarts.Rank}
 	if !isMaster && !isUp {
-		return election.Progress{}
+		return progress
 	}
+	progress.Complete = isUp
 	if level, isPromoting := view.PromotedLevel(); isPromoting && isUp {
-		return election.Progress{Reached: int16(level), Started: true, Complete: true}
-	}
+		progress.Reached = int16(level)
+		progress.Started = true
 
-	return election.Progress{Reached: int16(view.Reached), Started: view.ReachedAny, Complete: isUp, Ready: isMaster && view.MasterReady}
+		return progress
+	}
+	progress.Reached = int16(view.Reached)
+	progress.Started = view.ReachedAny
+	progress.Ready = isMaster && view.MasterReady
+
+	return progress
 }

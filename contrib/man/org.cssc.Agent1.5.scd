@@ -83,7 +83,7 @@ _master-change_, level 0
 	Called on registration if a master is ready, and whenever one is ready in a new term.
 
 _reconnect_, levels 0 to N (the higher one of init and promote) and last
-	Called once for each master, including the one at the registration. A level begins when the master has reached it in its promote or init, this node has reached it in its init, and the calls of this node's lower levels have ended. Another change of master cancels the open calls, and begins again at the lowest level.
+	Called once for each master, including the one at the registration. A level begins when the master has reached it in its promote or init, this node has reached it in its init, and the calls of this node's lower levels have ended. Another change of master cancels the open calls, and begins again at the lowest level. When a component with a promote callback has caught up on the master, as after its restart, the calls are repeated on all nodes from its lowest level of promote on, with the same term and without flags. A node that has missed several such restarts repeats all levels.
 
 _node-change_, level 0
 	Called when another node joins or leaves, one call at a time and in order. The info has peer (the name), peer-address (from the node table, without a port) and peer-event: _joined_, _left_ (in order, or removed from the table) or _lost_ (no answer for about two leases). The events of a node alternate between joined and one of the others. The first calls give the state of each node that has been in the cluster since the first such registration of this boot.

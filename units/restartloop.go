@@ -37,7 +37,8 @@ func (h *restartHistory) observe(st *state) {
 		return
 	}
 	h.changedAt = st.changedAt
-	if !st.waitsForRestart() || h.exits > 0 && st.invocation == h.invocation {
+	isQueued := st.subState == "auto-restart-queued" // it follows the same exit, but may already have the ID of the next start
+	if !st.waitsForRestart() || isQueued || h.exits > 0 && st.invocation == h.invocation {
 		return
 	}
 	h.runTime = 0

@@ -38,7 +38,10 @@ func TestRestartLoop(t *testing.T) {
 				st.activeExit = now
 			}
 			st.activeState, st.subState, st.invocation, st.changedAt = "activating", "auto-restart", strconv.Itoa(i), now
-			for _, seen := range []*state{&st, &earlier, &st} { // a signal, a late reply, and a new one
+			queued := st
+			queued.subState = "auto-restart-queued"
+			queued.invocation = strconv.Itoa(i + 1)
+			for _, seen := range []*state{&st, &earlier, &st, &queued} { // a signal, a late reply, a new one, and a signal of systemd 257
 				history.observe(seen)
 			}
 			pass(2 * s)

@@ -42,27 +42,24 @@ func (c *Client) RegisterPrimary(ctx context.Context, primary Primary) error {
 	if primary.Promote == nil || primary.Demote == nil {
 		return fmt.Errorf("register %s: %w: a primary needs both Promote and Demote", primary.Component, levels.ErrInvalid)
 	}
-	var before unitState
-	if primary.Unit != "" {
-		before, _ = c.unit(ctx, primary.Unit) // an unknown start costs one more promote
-	}
-	r := &desiredRegistration{primary: &primary, handler: c.primaryHandler(&primary), registration: Registration{
+	r := &desiredRegistration{primary: &primary, registration: Registration{
 		Component: primary.Component, Sequence: levels.Promote, Level: primary.Level, Timeout: primary.Timeout, OnFailure: primary.OnFailure,
 	}}
+	r.handler = c.primaryHandler(r)
 	if err := c.register(ctx, r); err != nil {
 		return err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if primary.Unit != "" && !c.closed {
-		c.group.Go(func() { c.followUnit(context.WithoutCancel(ctx), r, before.invocation) })
+		c.group.Go(func() { c.followUnit(context.WithoutCancel(ctx), r) })
 	}
 
 	return nil
 }
 
 // primaryHandler runs each call when the one before has ended. It also answers a canceled call, which shows that the program does not hang.
-func (c *Client) primaryHandler(primary *Primary) Handler {
+func (c *Client) primaryHandler(r *desiredRegistration) Handler {
 	turn := make(chan struct{})
 	close(turn)
 
@@ -73,7 +70,7 @@ func (c *Client) primaryHandler(primary *Primary) Handler {
 		c.group.Go(func() {
 			defer close(ended)
 			<-earlier
-			err := c.Done(context.WithoutCancel(ctx), call.Tag, c.callPrimary(ctx, primary, call))
+			err := c.Done(context.WithoutCancel(ctx), call.Tag, c.callPrimary(ctx, r, call))
 			if err != nil && !errors.Is(err, levels.ErrNoSuchInvocation) && !errors.Is(err, ErrClosed) {
 				c.log.WarnContext(ctx, "cannot answer the agent", "error", err)
 			}
@@ -81,15 +78,25 @@ func (c *Client) primaryHandler(primary *Primary) Handler {
 	}
 }
 
-func (c *Client) callPrimary(ctx context.Context, primary *Primary, call Invocation) error {
+func (c *Client) callPrimary(ctx context.Context, r *desiredRegistration, call Invocation) error {
+	primary := r.primary
 	isPromote := call.Sequence == levels.Promote
-	for (isPromote || call.Owed) && c.isUnitIn(ctx, primary.Unit, "activating", "deactivating") {
-		async.Sleep(ctx, unitStartInterval)
+	var state unitState
+	for primary.Unit != "" && (isPromote || call.Owed) {
+		state, _ = c.unit(ctx, primary.Unit) // an unknown start costs one more promote
+		if !state.isComing() || !async.Sleep(ctx, unitStartInterval) {
+			break
+		}
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	if isPromote {
+		c.mu.Lock()
+		r.promoted = &state
+		c.notifyChanged()
+		c.mu.Unlock()
+
 		return primary.Promote(ctx, call)
 	}
 	err := primary.Demote(ctx, call)
@@ -119,13 +126,15 @@ func (c *Client) unit(ctx context.Context, name string) (unitState, error) {
 	return readUnit(ctx, link.conn, name)
 }
 
-// followUnit registers a primary anew at each start of its unit, so that the agent promotes it again. It ends with the registration.
-func (c *Client) followUnit(ctx context.Context, r *desiredRegistration, invocation string) {
+// followUnit registers a primary anew as soon as its promoted unit begins to restart. The agent then promotes it again, and the higher
+// levels wait for that. It ends with the registration.
+func (c *Client) followUnit(ctx context.Context, r *desiredRegistration) {
 	var watched *clientLink
 	for {
 		c.mu.Lock()
 		link := c.link
 		changed := c.changed
+		promoted := r.promoted
 		hasEnded := c.closed || c.registrations[r.key()] != r
 		c.mu.Unlock()
 		if hasEnded {
@@ -137,11 +146,13 @@ func (c *Client) followUnit(ctx context.Context, r *desiredRegistration, invocat
 
 			continue // the unit may have changed before the subscription
 		}
-		if state.invocation != "" && state.invocation != invocation {
+		if promoted != nil && (state.isComing() || state.invocation != "" && state.invocation != promoted.invocation) {
 			err = c.retryUntilDone(ctx, func(link *clientLink) error { return c.renew(ctx, link, r) })
-			if err == nil {
-				invocation = state.invocation
+			c.mu.Lock()
+			if err == nil && r.promoted == promoted {
+				r.promoted = nil
 			}
+			c.mu.Unlock()
 		}
 		if err != nil {
 			c.log.WarnContext(ctx, "cannot follow the restarts of a primary", "unit", r.primary.Unit, "error", err)

@@ -91,6 +91,8 @@ type desiredRegistration struct {
 	handler      Handler
 	// primary is nil unless RegisterPrimary has made the registration.
 	primary *Primary
+	// promoted is the unit of the primary as of its last promote, or nil if this registration has had none. The client's lock guards it.
+	promoted *unitState
 	// link is the connection on which the agent has confirmed the registration, or nil.
 	link *clientLink
 	// owner is the unique name of that agent.

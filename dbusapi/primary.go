@@ -22,7 +22,12 @@ const (
 )
 
 // unitState holds the properties of a unit. It is zero on a bus without systemd, such as that of cssc simulate.
-type unitState struct{ name, loadState, activeState, invocation string }
+type unitState struct{ name, loadState, activeState, invocation, jobType string }
+
+// isComing reports whether the unit is on its way to a new start.
+func (u *unitState) isComing() bool {
+	return u.activeState == "activating" || u.activeState != "active" && (u.jobType == "start" || u.jobType == "restart")
+}
 
 func unitPath(unit string) dbus.ObjectPath {
 	return dbus.ObjectPath(systemdUnits + busconn.Escape(unit))
@@ -45,6 +50,13 @@ func readUnit(ctx context.Context, conn *dbus.Conn, unit string) (unitState, err
 	state.activeState, _ = found["ActiveState"].Value().(string)
 	invocation, _ := found["InvocationID"].Value().([]byte)
 	state.invocation = string(invocation)
+	if job, _ := found["Job"].Value().([]any); len(job) == 2 && job[0] != uint32(0) {
+		object, _ := job[1].(dbus.ObjectPath)
+		call := conn.Object(systemdName, object).CallWithContext(ctx, propertiesInterface+".Get", 0, systemdName+".Job", "JobType")
+		if call.Store(&state.jobType) != nil { // it has just ended
+			return readUnit(ctx, conn, unit)
+		}
+	}
 
 	return state, nil
 }

@@ -293,13 +293,16 @@ func TestPrimaryFollowsItsUnit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	first := watchAnswers(server)
+	invokePart(t, server, 9, levels.Position{Sequence: levels.Promote, Level: 3}, false)
+	wantAnswer(t, first, "9 true ")
 	requests := make(chan string, 8)
 	server.agent.setHook(func(call string, _ any) {
 		if strings.HasSuffix(call, "egister") {
 			requests <- call
 		}
 	})
-	units.set("activating", 2)
+	units.set("activating", 1) // it waits for its restart
 	if got := receive(t, "a request", requests) + " " + receive(t, "a request", requests); got != "Unregister Register" {
 		t.Errorf("the restart has caused %s", got)
 	}

@@ -56,6 +56,7 @@ func TestTrialPrimariesUnderRandomEvents(t *testing.T) {
 		if t.Failed() {
 			t.FailNow()
 		}
+		master, vice = p.renewClients(master)
 	}
 	p.Printf("the worst event has cost %.1f s", worst.Seconds())
 }
@@ -185,6 +186,23 @@ func (p primaries) playAndJudge(node *lab.Node, e event) (master, vice *lab.Node
 	}
 
 	return p.awaitPrimaries()
+}
+
+// renewClients stands for a calm minute between the events. Without that, three exits of a client are a restart loop.
+func (p primaries) renewClients(before *lab.Node) (master, vice *lab.Node) {
+	p.T.Helper()
+	for _, node := range p.Members() {
+		if strings.TrimSpace(node.Run(p.T, "systemctl", "show", "-P", "NRestarts", "client")) != "0" {
+			node.Run(p.T, "systemctl", "stop", "client")
+			harness.AwaitSuccess(p.T, node, "cssc status | grep 'client.service node="+node.Name+" .*state=stopped'")
+			p.RequireSuccess(node, "cssc", "service", "start", "client")
+		}
+	}
+	if master, vice = p.awaitPrimaries(); master != before {
+		p.T.Fatalf("the restart of the clients has made %s master", master.Name)
+	}
+
+	return master, vice
 }
 
 // awaitPrimaries returns the master and the vice, once only the master serves and the status is green on all nodes.

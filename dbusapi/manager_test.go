@@ -7,7 +7,6 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -188,8 +187,10 @@ func TestEveryMethodReachesTheAgent(t *testing.T) {
 		t.Fatalf("history is %v", got)
 	}
 	want := []string{
-		"Register {ID:0 Component:naming@1 Position:shut:last Client:" + conn.Names()[0] + " Unit: Cookie:5 Timeout:0s OnFailure:inherit CatchUp:false PID:" +
-			strconv.Itoa(os.Getpid()) + "}",
+		fmt.Sprintf("Register %+v", levels.Registration{
+			Component: "naming@1", Position: levels.Position{Sequence: levels.Shut, Level: levels.Last}, Client: levels.ClientID(conn.Names()[0]),
+			Cookie: 5, PID: uint32(os.Getpid()),
+		}),
 		"SubscribeCancellation " + conn.Names()[0],
 		fmt.Sprintf("Done {Tag:%d Client:%s OK:true Message:}", tag, conn.Names()[0]),
 		"ReportHealth {Client:" + conn.Names()[0] + " Component:naming@1 OK:false Reason:no disk}",

@@ -582,11 +582,12 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	other node can run the master's services, or another operation is in progress, and waits for no check.
 
 	*--run* _UNIT_
-		Lock each node, and run this service of _Type=oneshot_ there before the reboot. The command is refused if a node lacks the unit. It
-		needs the polkit action _apply_ too.
+		Lock each node, and run this service of _Type=oneshot_ there before the reboot. The command is refused if a node lacks the unit, or
+		if the unit has _Restart=_. It needs the polkit action _apply_ too.
 
 	*--cancel*
-		End the rolling reboot in progress before its next node.
+		End the rolling reboot in progress before its next node. With *--force*, end it at once, even if a node is off or held. A shutdown or
+		a unit that has begun continues, and a locked node stays locked. A coordinator of version 0.7 ignores *--force*.
 
 	*--soft-reboot*
 		As for *cssc shutdown*.

@@ -257,13 +257,13 @@ func (m *Machine) others(plan *Plan) (others []Node, vice *Node) {
 // draftShutdown stops the master last, because the services of the other nodes may need it to stop. Replicas would then miss its last
 // writes, so with them the standbys first stop only its clients, and the rest after its services.
 // The master needs a majority until it has left, so enough voters keep voting. If the nodes reboot, all wait for the master, so that
-// none returns early and gets a role.
+// none returns early and gets a role. They also wait in a forced shutdown, because the node of a UPS cuts the power when it halts.
 func (m *Machine) draftShutdown(plan *Plan) {
 	others, vice := m.others(plan)
 	returns := plan.Mode.Returns()
 	var leaving []levels.NodeID
 	add := func(node Node, group int) {
-		keepVoting := returns
+		keepVoting := returns || plan.Force
 		if node.Vote && !keepVoting {
 			keepVoting = m.cluster.quorumLossReason(m.config.Hold, append(leaving, node.Node)...) != ""
 		}

@@ -77,8 +77,8 @@ func TestForcedShutdownFromAllNodesKeepsTheOrder(t *testing.T) {
 
 			return len(m.down) == 3
 		})
-		if m.down[0] != "n3 poweroff" {
-			t.Errorf("down in the order %v, want the spare first", m.down)
+		if m.down[2] != "n1 poweroff" {
+			t.Errorf("down in the order %v, want the master last", m.down)
 		}
 	})
 }
@@ -167,4 +167,25 @@ func TestStartOfAllUndoesOnlyAShutdownOfAll(t *testing.T) {
 			t.Errorf("beside a node that was stopped alone: got %+v", view)
 		}
 	}, withFiles)
+}
+
+// TestOnlyAForcedShutdownKeepsTheSpareOn is for a UPS on the spare, which cuts the power of all nodes when that one halts.
+func TestOnlyAForcedShutdownKeepsTheSpareOn(t *testing.T) {
+	for _, isForced := range []bool{true, false} {
+		runClusterTest(t, func(c *cluster) {
+			c.waitPermits()
+			c.nodes["n1"].register(":1.5", &component{name: "slow", takes: 10 * testLease}, "demote:0")
+			request := machine.OperationRequested{Kind: levels.OperationClusterShutdown, Mode: levels.ModePoweroff, Force: isForced}
+			if _, err := c.requestOn("n3", "", request); err != nil {
+				t.Fatal(err)
+			}
+			begin := time.Now()
+			m := c.machines()
+			m.run("the spare is off", func() bool { return m.off["n3"] })
+			if took := time.Since(begin); took >= 10*testLease != isForced {
+				t.Errorf("forced %t: the spare is off after %v", isForced, took)
+			}
+			m.run("all are off", func() bool { return len(m.down) == 3 })
+		})
+	}
 }

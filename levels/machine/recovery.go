@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/recovery"
 )
@@ -57,8 +58,22 @@ func (m *Machine) giveRoleBack(move *recovery.Move, facts *recovery.Facts) {
 	}
 	m.state.MustReleaseRole = !run.isPromoteToMaster() // the end of a promote sets it, and counts the failure
 	if m.state.State == levels.StateInitializing {
-		m.memory.NotePromoteFailure(m.node(), levels.RoleMaster, reason, run.firstFailure())
+		m.notePromoteFailure(run, levels.RoleMaster, reason)
 	}
+}
+
+// notePromoteFailure accepts a nil run.
+func (m *Machine) notePromoteFailure(run *RunState, role levels.Role, reason string) {
+	step := run.firstFailure()
+	unit := step.Name
+	if step.Name != "" {
+		failed, _ := lists.Find(run.Participants, func(p ParticipantState) bool { return p.Name == step.Name })
+		unit = cmp.Or(failed.Registration.Unit, unit)
+	}
+	if !m.targets.IsMember(unit) {
+		unit = ""
+	}
+	m.memory.NotePromoteFailure(m.node(), role, reason, step, unit)
 }
 
 func (m *Machine) requestMove(move *recovery.Move) {
@@ -110,6 +125,7 @@ func (m *Machine) expireRecovery() {
 		m.repeatPromote()
 	}
 	m.memory.Expire(m.now)
+	m.memory.ForgetRemoved(m.targets.IsMember)
 	units := m.supervision()
 	units.Expire()
 	isAtRest := m.isAtRest()

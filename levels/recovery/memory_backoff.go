@@ -44,9 +44,11 @@ func (m *Memory) HasSoundBackoff() bool {
 }
 
 // NotePromoteFailure counts a failed promote and starts the back-off. The role stays master, even if a promote to vice fails later.
-func (m *Memory) NotePromoteFailure(n *Node, role levels.Role, reason string, step levels.Fault) {
+// member is the unit of the failed step, if a level wants that unit.
+func (m *Memory) NotePromoteFailure(n *Node, role levels.Role, reason string, step levels.Fault, member string) {
 	f := m.remember(n, failedPromote, levels.Fault{Text: reason})
 	f.Step = step
+	f.Unit = member
 	f.IsBarring = true
 	if f.Count == 1 || role == levels.RoleMaster {
 		f.Role = role
@@ -62,6 +64,7 @@ func (m *Memory) NoteResets(n *Node, resets int, until levels.Instant) {
 	f.RecentUntil = until
 	f.Until = until
 	f.Step = levels.Fault{}
+	f.Unit = ""
 }
 
 // RestartBackoff lets the time of an active back-off start now. That happens at the failure, and again when the role has been released.
@@ -91,6 +94,11 @@ func (m *Memory) EndBackoff(n *Node) bool {
 	f.IsBarring = false
 
 	return true
+}
+
+// ForgetRemoved forgets a failed promote whose service has been removed, or it would still refuse a switchover. A back-off ends first.
+func (m *Memory) ForgetRemoved(isMember func(unit string) bool) {
+	m.forget(func(f *Failure) bool { return f.Kind == failedPromote && f.Unit != "" && !f.IsBarring && !isMember(f.Unit) })
 }
 
 // ClearBackoff ends the count after a successful promote to the same role or to master.

@@ -104,7 +104,7 @@ func (m *Machine) applyFailedRun(run *RunState, reason string) {
 	case levels.Promote:
 		m.state.MustReleaseRole = true
 		m.state.PromoteAgain = false
-		m.notePromoteFailure(run, run.To, reason)
+		m.recovery().notePromoteFailure(run, run.To, reason)
 	case levels.Demote:
 		m.state.Failed = nil // the operation reports the reason, and the node promotes again
 		m.state.PromoteAgain = m.state.Role.Leads()

@@ -25,6 +25,7 @@ type recoveryPart interface {
 	recoversStart(p *ParticipantState) bool                             // whether it does so
 	notePassed(p *ParticipantState)                                     // the run has continued without the participant
 	reportEnded(member levels.MemberView)                               // a program has not come back
+	notePromoteFailure(run *RunState, role levels.Role, reason string)  // starts the back-off
 
 	// A service that does not stop is killed, so that the role can move.
 

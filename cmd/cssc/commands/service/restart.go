@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,10 +17,10 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/configure"
 	"github.com/cssc-ha/cssc/cmd/cssc/edit"
 	"github.com/cssc-ha/cssc/cmd/cssc/follow"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
-	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // busyNodeTimeout limits the wait for a node that is starting or stopping other units.
@@ -173,7 +174,12 @@ func (c serviceControl) run(ctx context.Context) error {
 func (c serviceControl) isPrimaryOn(ctx context.Context, agent *cli.Agent, node levels.NodeID) bool {
 	status, err := agent.NodeStatus(ctx, string(node))
 
-	return err == nil && len(machine.DemoteCallbacks(&status.View, c.unit)) > 0
+	isAdapter := strings.HasPrefix(c.unit, names.UnitPrefix)
+	demotes := func(r levels.Registration) bool {
+		return r.Position.Sequence == levels.Demote && (r.Unit == c.unit || r.Caller == c.unit)
+	}
+
+	return err == nil && !isAdapter && status.Role == levels.RoleMaster && slices.ContainsFunc(status.Registrations, demotes)
 }
 
 func (c serviceControl) wrap(err error) error { return fmt.Errorf("%s %s: %w", c.action, c.unit, err) }

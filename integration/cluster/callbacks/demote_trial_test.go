@@ -17,7 +17,7 @@ func python(lines ...string) string {
 
 // pythonPrimary returns the command of a primary whose calls are testdata/work.
 func pythonPrimary(name string) string {
-	return python(`work = lambda step: lambda call: subprocess.run(['work', '`+name+`', step, str(call.role)], check=True) and None`,
+	return python(`work = lambda step: lambda call: subprocess.run(['work', '`+name+`', step, str(call.info.role)], check=True) and None`,
 		`c.register('`+name+`', 'demote', 6, work('demote'))`,
 		`c.register('`+name+`', 'promote', 4, work('promote'))`)
 }

@@ -10,6 +10,9 @@ import (
 // callsFile is the log of testdata/work.
 const callsFile = "/lab/calls"
 
+// plannedRestart is the step that a test logs before it restarts a part. The demote that follows concerns that part alone.
+const plannedRestart = "planned-restart"
+
 // call is a line of callsFile.
 type call struct{ node, part, step, edge, role, term string }
 
@@ -31,7 +34,7 @@ func (a *application) checkOrder() {
 			a.T.Errorf("call %d, %v, comes before the promotion of the part below", i+1, c)
 		}
 		for _, above := range parts()[tier+1:] {
-			if c.step == "demote" && isPrimary(before, after, c.node, above) {
+			if c.step == "demote" && before[i-1].step != plannedRestart && isPrimary(before, after, c.node, above) {
 				a.T.Errorf("call %d, %v, comes while %s is primary", i+1, c, above)
 			}
 		}

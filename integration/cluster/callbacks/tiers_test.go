@@ -90,6 +90,7 @@ func TestRestartedPartsCatchUp(t *testing.T) {
 		release()
 		a.awaitHealthy()
 	}
+	master.Run(t, "work", "store", plannedRestart)
 	a.RequireSuccess(master, "cssc", "service", "restart", "store")
 	a.awaitHealthy()
 	a.RequireSameMaster(before)

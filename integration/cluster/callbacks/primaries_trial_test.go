@@ -193,9 +193,10 @@ func (p primaries) renewClients(before *lab.Node) (master, vice *lab.Node) {
 	p.T.Helper()
 	for _, node := range p.Members() {
 		if strings.TrimSpace(node.Run(p.T, "systemctl", "show", "-P", "NRestarts", "client")) != "0" {
-			node.Run(p.T, "systemctl", "stop", "client")
-			harness.AwaitSuccess(p.T, node, "cssc status | grep 'client.service node="+node.Name+" .*state=stopped'")
-			p.RequireSuccess(node, "cssc", "service", "start", "client")
+			p.RequireSuccess(before, "cssc", "service", "stop", "client", "--yes")
+			p.RequireSuccess(before, "cssc", "service", "start", "client", "--yes")
+
+			break
 		}
 	}
 	if master, vice = p.awaitPrimaries(); master != before {

@@ -186,7 +186,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 *cssc service restart* _UNIT_
 	Restart the unit where it runs, and wait until its checks pass. Several nodes take turns, the master last, and the first failure ends the
 	command. If the unit does not start again, cssc fails over. The restart may disturb other services, so their failures cause no failover
-	until 15 s after it.
+	until 15 s after it. A primary first gets its *demote* callbacks, as it does before *stop* and *remove*.
 	A warning names unreachable nodes.
 
 	*--node* _NODE_

@@ -70,9 +70,12 @@ func (t *tracker) awaitedCalls() (calls []*catchUp) {
 	return calls
 }
 
-// holdsOthers reports whether the higher levels of other programs wait for the call.
+// holdsOthers reports whether the higher levels of other programs wait for the call. A tier that has failed holds those above it, except
+// during a run, which would then never end.
 func (t *tracker) holdsOthers(c *catchUp) bool {
-	return !c.isOwed() && t.catchUpFailure(c.Client) == "" && !t.config.isOptionalCallback(&c.Registration)
+	isTier := !t.run.exists() && (c.MakesMaster || c.Position.Sequence == levels.Promote)
+
+	return !c.isOwed() && (isTier || t.catchUpFailure(c.Client) == "") && !t.config.isOptionalCallback(&c.Registration)
 }
 
 // reachedByPromote returns the clients with a callback at or below the level of a promote to master.

@@ -34,7 +34,7 @@ func (a *application) checkOrder() {
 			a.T.Errorf("call %d, %v, comes before the promotion of the part below", i+1, c)
 		}
 		for _, above := range parts()[tier+1:] {
-			if c.step == "demote" && before[i-1].step != plannedRestart && isPrimary(before, after, c.node, above) {
+			if c.step == "demote" && !isPlanned(before, c) && isPrimary(before, after, c.node, above) {
 				a.T.Errorf("call %d, %v, comes while %s is primary", i+1, c, above)
 			}
 		}
@@ -44,6 +44,16 @@ func (a *application) checkOrder() {
 			a.Printf("call %d: %v", i+1, c)
 		}
 	}
+}
+
+func isPlanned(before []call, demote call) bool {
+	for _, c := range slices.Backward(before) {
+		if c.node == demote.node && c.part == demote.part {
+			return c.step == plannedRestart
+		}
+	}
+
+	return false
 }
 
 func wasPromoted(calls []call, node, part, term string) bool {

@@ -14,14 +14,15 @@ import (
 
 func TestOnlyAClientThatDoesNotReadIsSilent(t *testing.T) {
 	t.Parallel()
-	start := startSystemBus
-	if os.Geteuid() != 0 { // only root can serve under the installed policy
-		start = func(t *testing.T) *testBus { return startBus(t, privatebus.Open) }
+	var bus *testBus
+	if os.Geteuid() == 0 { // only root can serve under the installed policy
+		bus = startSystemBus(t)
+	} else {
+		bus = startBus(t, privatebus.Open)
 	}
-	bus := start(t)
 	server := bus.serve(t, newFakeAgent())
-	reading := bus.connectAs(t, nobodyUID)
-	deaf := bus.connectAs(t, nobodyUID, dbus.WithIncomingInterceptor(func(message *dbus.Message) {
+	reading := bus.connectAsNobody(t)
+	deaf := bus.connectAsNobody(t, dbus.WithIncomingInterceptor(func(message *dbus.Message) {
 		if message.Type == dbus.TypeMethodCall {
 			message.Type = 0
 		}

@@ -44,10 +44,11 @@ func startSystemBus(t *testing.T) *testBus {
 	return startBus(t, strings.ReplaceAll(systemPolicy, "%FILE%", file))
 }
 
-// connectAs connects with another user ID if the test runs as root. Otherwise it uses the test's
+// connectAsNobody connects with that user ID if the test runs as root. Otherwise it uses the test's
 // own, which is not root either.
-func (b *testBus) connectAs(t *testing.T, uid int, options ...dbus.ConnOption) *dbus.Conn {
+func (b *testBus) connectAsNobody(t *testing.T, options ...dbus.ConnOption) *dbus.Conn {
 	t.Helper()
+	uid := nobodyUID
 	if os.Geteuid() != 0 {
 		uid = os.Geteuid()
 	}
@@ -89,13 +90,13 @@ const nobodyUID = 65534
 // signals of the agent's interfaces or objects.
 func TestPolicyReservesTheBusName(t *testing.T) {
 	bus := startSystemBus(t)
-	user := bus.connectAs(t, nobodyUID)
+	user := bus.connectAsNobody(t)
 	reply, err := user.RequestName(BusName, dbus.NameFlagDoNotQueue)
 	if refused, _ := err.(dbus.Error); refused.Name != standardErrors+"AccessDenied" { //nolint:errorlint // godbus returns it bare
 		t.Errorf("owning the name gave %v %v", reply, err)
 	}
 	var arrived list[string]
-	receiver := bus.connectAs(t, nobodyUID, dbus.WithIncomingInterceptor(func(message *dbus.Message) {
+	receiver := bus.connectAsNobody(t, dbus.WithIncomingInterceptor(func(message *dbus.Message) {
 		if message.Type == dbus.TypeSignal {
 			arrived.add(message.Headers[dbus.FieldMember].Value().(string))
 		}
@@ -141,7 +142,7 @@ func TestPolicyLetsUsersReadButNotEavesdrop(t *testing.T) {
 	server := bus.serve(t, newFakeAgent())
 	var overheard atomic.Int32
 	broadcasts := make(chan string, 10)
-	user := bus.connectAs(t, nobodyUID, dbus.WithIncomingInterceptor(func(message *dbus.Message) {
+	user := bus.connectAsNobody(t, dbus.WithIncomingInterceptor(func(message *dbus.Message) {
 		member, _ := message.Headers[dbus.FieldMember].Value().(string)
 		switch {
 		case message.Type == dbus.TypeMethodCall, member == "Callback":

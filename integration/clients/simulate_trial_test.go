@@ -29,12 +29,12 @@ func TestTrialSimulateAsNobody(t *testing.T) {
 	const story = "init 0 spare 1 done\ninit last spare 1 done\npromote 0 vice 1 done\npromote last vice 1 done\n" +
 		"promote 0 master 2 done\npromote last master 2 done\ndemote 0 master 2 done\nshut 0 offline 3 done\n"
 	for _, node := range p.Members() {
-		output, code, err := node.Exec("sh", "-c", simulate+"-- porter-go porter-go")
+		output, code, err := node.Exec("sh", "-c", simulate+"-- porter-go go")
 		if err != nil || code != cli.Refused || !regexp.MustCompile(`(?s)belongs to a cluster.*--force`).MatchString(output) {
 			t.Errorf("%s, without --force: status %d, %v; want a refusal:\n%s", node.Name, code, err, output)
 		}
 		for _, command := range []string{
-			"porter-c porter-c", "porter-go porter-go", "porter-python porter-python",
+			"porter-c porter-c", "porter-go porter-go", "porter-python porter-python", //nolint:dupword // the program and its component
 			"cssc run-callback --component porter-shell --init 0,last --promote 0,last --demote 0 --shut 0 -- porter-shell",
 		} {
 			node.Run(t, "sh", "-ec", "rm -rf "+dir+"; install -d -o nobody "+dir)

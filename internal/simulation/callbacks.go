@@ -83,7 +83,7 @@ func (j *judge) noteCall(g *program, c *call) {
 	if c.leadsToMaster() && !c.CatchUp {
 		u.pinged = nil
 	}
-	isEnding := u.pinged == g // it is demoted alone, and promoted again if it survives
+	isEnding := u.pinged == g                                                                         // it is demoted alone, and promoted again if it survives
 	makesMaster := c.leadsToMaster() || c.Position.Sequence == levels.Init && u.system.electedAt != 0 // that one outlasts the role
 	if c.CatchUp && (!u.hasTrait(history.CatchUp) && !makesMaster || g.isPrimary && !isEnding && slices.ContainsFunc(g.calls, isSame)) {
 		j.fail(InvariantLeftAlone, "needless-call", m, "replays %v to %s", c.Position, u.short)
@@ -92,6 +92,12 @@ func (j *judge) noteCall(g *program, c *call) {
 		!j.hasFinished(g.calls, first, c) && !j.mayPassFailures() {
 		j.fail(InvariantInOrder, "skipped-call", m, "calls %s at %v before its process has finished level %v", u.short, c.Position, first)
 	}
+	j.checkOrder(u, c, isEnding)
+}
+
+// checkOrder compares a call with those of the lower levels. isEnding means that an operator ends the unit.
+func (j *judge) checkOrder(u *unit, c *call, isEnding bool) {
+	m := u.system.machine
 	for _, other := range u.system.systemd.units {
 		if c.CatchUp && other.isMandatoryTier() && other.program != nil && j.isCatchingUpBelow(other.program, c) {
 			j.fail(InvariantInOrder, "early-call", m, "replays %v to %s while %s catches up at a lower level", c.Position, u.short, other.short)

@@ -210,9 +210,7 @@ func (g *program) work() {
 	isSecond := slices.Index(u.callbackLevels(c.Position.Sequence), c.Position.Level) == 1
 	promotes := isSecond && c.leadsToMaster()
 	demotes := isSecond && c.Position.Sequence == levels.Demote && g.isPrimary
-	needsStore := u.hasTrait(history.NeedsStore) && isWanted(u.system.settings(), history.Store)
-	hasStore := u.system.world.hasUnit(func(other *unit) bool { return other.short == history.Store && other.isPrimary() })
-	isUnserved := needsStore && c.Position.Sequence == levels.Init && !hasStore
+	isUnserved := u.needsStore() && c.Position.Sequence == levels.Init && !u.system.world.hasUnit((*unit).isPrimaryStore)
 	if isUnserved && !u.hasTrait(history.Simple) && !c.isOver(u.system.world.now()) {
 		g.after(storePoll, g.work)
 
@@ -232,13 +230,12 @@ func (g *program) work() {
 		s := u.system
 		c.finishedAt = s.world.now()
 		c.isOK = !isUnserved
-		lacksStore := needsStore && !s.systemd.load(unitOf(history.Store)).isPrimary()
 		if promotes {
-			c.isOK = !lacksStore && !u.has(faultPromoteFails) && (!c.CatchUp || !u.has(faultRefusesCatchUp))
+			c.isOK = u.canPromote(c)
 			g.isPrimary = g.isPrimary || c.isOK
 			s.world.judge.checkExclusion()
 		} else if demotes {
-			c.isOK = !lacksStore && !u.has(faultDemoteFails) && (!u.hasTrait(history.NeedsLease) || s.hasLease() && !s.has(faultIsolated))
+			c.isOK = u.canDemote()
 			g.isPrimary = !c.isOK
 		}
 		s.world.log("%s: %s finishes %v, success: %t, primary: %t", s.name, u.short, c.Position, c.isOK, g.isPrimary)
@@ -250,6 +247,26 @@ func (g *program) work() {
 			g.work()
 		}
 	})
+}
+
+func (u *unit) needsStore() bool {
+	return u.hasTrait(history.NeedsStore) && isWanted(u.system.settings(), history.Store)
+}
+
+func (u *unit) isPrimaryStore() bool { return u.short == history.Store && u.isPrimary() }
+
+func (u *unit) lacksStore() bool {
+	return u.needsStore() && !slices.ContainsFunc(u.system.systemd.units, (*unit).isPrimaryStore)
+}
+
+func (u *unit) canPromote(c *call) bool {
+	return !u.lacksStore() && !u.has(faultPromoteFails) && (!c.CatchUp || !u.has(faultRefusesCatchUp))
+}
+
+func (u *unit) canDemote() bool {
+	s := u.system
+
+	return !u.lacksStore() && !u.has(faultDemoteFails) && (!u.hasTrait(history.NeedsLease) || s.hasLease() && !s.has(faultIsolated))
 }
 
 func (c *call) leadsToMaster() bool {

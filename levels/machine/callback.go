@@ -1,12 +1,10 @@
 package machine
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
@@ -148,8 +146,7 @@ func (s *callbackState) clone() callbackState {
 		Absent: slices.Concat(s.Absent), Missed: slices.Concat(s.Missed), CatchUps: slices.Concat(s.CatchUps),
 		Undemoted: slices.Concat(s.Undemoted), Returning: slices.Concat(s.Returning), Start: clone(s.Start),
 		Stopped: slices.Concat(s.Stopped), Restarted: slices.Concat(s.Restarted), Restarting: slices.Concat(s.Restarting),
-		Ending: slices.Concat(s.Ending),
-		Demoting: slices.Concat(s.Demoting),
+		Ending: slices.Concat(s.Ending), Demoting: slices.Concat(s.Demoting),
 	}
 	if len(s.Unanswered) > 0 {
 		copied.Unanswered = maps.Clone(s.Unanswered)
@@ -290,13 +287,8 @@ func (t *tracker) unreadyComponents(hasEnded func(unit string) bool) (members []
 		members = append(members, member)
 	}
 	for i := range t.CatchUps {
-		switch c := &t.CatchUps[i]; {
-		case c.Failure != "":
-			add(&c.Registration, levels.OutcomeFailed, c.Failure)
-		case c.isOwed():
-			add(&c.Registration, levels.OutcomeWaiting, fmt.Sprintf(advice.CallbackOwed, "is owed", levels.Demote))
-		case c.IsGated:
-			add(&c.Registration, levels.OutcomeWaiting, reasonGated)
+		if outcome, reason := t.CatchUps[i].obstacle(); reason != "" {
+			add(&t.CatchUps[i].Registration, outcome, reason)
 		}
 	}
 	for i := range t.Absent {

@@ -36,6 +36,20 @@ type catchUp struct {
 	IsGated bool `json:"gated,omitempty"`
 }
 
+// obstacle says why the call has not succeeded, unless it only takes its time.
+func (c *catchUp) obstacle() (_ levels.Outcome, reason string) {
+	switch {
+	case c.Failure != "":
+		return levels.OutcomeFailed, c.Failure
+	case c.isOwed():
+		return levels.OutcomeWaiting, fmt.Sprintf(advice.CallbackOwed, "is owed", levels.Demote)
+	case c.IsGated:
+		return levels.OutcomeWaiting, reasonGated
+	default:
+		return levels.OutcomeWaiting, ""
+	}
+}
+
 // catchesUp reports whether a callback that has missed its level on the way to the role is called all the same.
 func catchesUp(r *levels.Registration, role levels.Role) bool {
 	makesMaster := role == levels.RoleMaster && (r.Position.Sequence == levels.Promote || r.MakesMaster)

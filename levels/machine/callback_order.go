@@ -30,7 +30,7 @@ type initGate struct {
 }
 
 func (g initGate) holds(c *catchUp) bool {
-	return c.Position.Sequence == levels.Init && c.Position.Level.Rank() > g.rank && !(g.sparesRoles && c.MakesMaster)
+	return c.Position.Sequence == levels.Init && c.Position.Level.Rank() > g.rank && (!g.sparesRoles || !c.MakesMaster)
 }
 
 // order is that within one program. It is above 0.
@@ -94,6 +94,40 @@ func (t *tracker) reachedByPromote() map[levels.ClientID]bool {
 	return isReached
 }
 
+// limits are the highest levels at which a call of init, and one of the role, may begin.
+type limits struct{ init, role int }
+
+func (l *limits) hold(c *catchUp) bool {
+	if c.Position.Sequence == levels.Init {
+		return c.height() > l.init
+	}
+
+	return c.height() > l.role
+}
+
+// lower makes the higher calls wait for c. next is the call that its program gets first.
+func (l *limits) lower(c, next *catchUp) {
+	isOfInit := c.Position.Sequence == levels.Init
+	if isOfInit || next.Position.Sequence != levels.Init { // else its own init may wait for those of others
+		l.init = min(l.init, c.height())
+	}
+	if !isOfInit || c.ID != 0 { // a client may be unable to register without the master
+		l.role = min(l.role, c.height())
+	}
+}
+
+// nextCalls returns the call that each client gets first.
+func nextCalls(calls []*catchUp) map[levels.ClientID]*catchUp {
+	next := map[levels.ClientID]*catchUp{}
+	for _, c := range calls {
+		if first := next[c.Client]; first == nil || c.order() < first.order() {
+			next[c.Client] = c
+		}
+	}
+
+	return next
+}
+
 // beginCatchUps returns the registrations to call now. open are the calls in progress.
 func (t *tracker) beginCatchUps(open []MasterCall, gate initGate) (due []levels.RegistrationID) {
 	isBusy := map[levels.ClientID]bool{}
@@ -103,36 +137,23 @@ func (t *tracker) beginCatchUps(open []MasterCall, gate initGate) (due []levels.
 		}
 	}
 	calls := t.awaitedCalls()
-	next := map[levels.ClientID]*catchUp{}
-	for _, c := range calls {
-		if first := next[c.Client]; first == nil || c.order() < first.order() {
-			next[c.Client] = c
-		}
-	}
+	next := nextCalls(calls)
 	isReached := t.reachedByPromote()
-	// These are the highest levels at which a call of init, and one of the role, may begin.
-	initLimit := unlimited
-	roleLimit := unlimited
+	highest := limits{init: unlimited, role: unlimited}
 	for _, c := range calls {
-		isOfInit := c.Position.Sequence == levels.Init
-		isUrgent := c.isOwed() || isOfInit && isReached[c.Client]
-		if !isUrgent && (isOfInit && c.height() > initLimit || !isOfInit && c.height() > roleLimit) {
+		isUrgent := c.isOwed() || c.Position.Sequence == levels.Init && isReached[c.Client]
+		if !isUrgent && highest.hold(c) {
 			continue
 		}
 		c.IsGated = !isUrgent && gate.holds(c)
 		if c.IsGated {
 			c.Failure = "" // it has failed for want of a master, which says nothing about this node
 		}
-		first := next[c.Client]
-		holds := c.height() < max(initLimit, roleLimit) && t.holdsOthers(c)
-		if holds && (isOfInit || first.Position.Sequence != levels.Init) { // else its own init may wait for those of others
-			initLimit = min(initLimit, c.height())
-		}
-		if holds && (!isOfInit || c.ID != 0) { // a client may be unable to register without the master
-			roleLimit = min(roleLimit, c.height())
+		if c.height() < max(highest.init, highest.role) && t.holdsOthers(c) {
+			highest.lower(c, next[c.Client])
 		}
 		isDelayed := c.IsGated || c.RetryAt != 0 || t.Registering[c.Client] != 0 || isBusy[c.Client] || t.awaitsEnd(&c.Registration)
-		if c.ID != 0 && c.order() == first.order() && !isDelayed {
+		if c.ID != 0 && c.order() == next[c.Client].order() && !isDelayed {
 			c.Attempts++
 			due = append(due, c.ID)
 		}

@@ -60,7 +60,8 @@ func (m *Machine) resumeRun() {
 		if participant.Tag != 0 && participant.Busy {
 			m.emit(Invoke{
 				Tag: participant.Tag, Registration: participant.Registration, Position: participant.Position,
-				Noboot: run.Noboot, Failover: run.Failover, Info: run.Info, Resume: true, CatchUp: m.callbacks.isCatchUp(&participant.Registration, run.To),
+				Noboot: run.Noboot, Failover: run.Failover, Info: run.Info, Resume: true,
+				CatchUp: m.callbacks.isCatchUp(&participant.Registration, run.To),
 			})
 		}
 	}

@@ -54,7 +54,11 @@ type endingCallback struct {
 
 // DemoteCallbacks returns the callbacks that are called before a node with this view stops or restarts the unit for an operator.
 func DemoteCallbacks(view *levels.View, unit string) []levels.Registration {
-	return lists.Filter(view.Registrations, func(r levels.Registration) bool { return view.Role == levels.RoleMaster && demotesUnit(&r, unit) })
+	if view.Role != levels.RoleMaster {
+		return nil
+	}
+
+	return lists.Filter(view.Registrations, func(r levels.Registration) bool { return demotesUnit(&r, unit) })
 }
 
 func demotesUnit(r *levels.Registration, unit string) bool {

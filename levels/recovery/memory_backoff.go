@@ -98,7 +98,9 @@ func (m *Memory) EndBackoff(n *Node) bool {
 
 // ForgetRemoved forgets a failed promote whose service has been removed, or it would still refuse a switchover. A back-off ends first.
 func (m *Memory) ForgetRemoved(isMember func(unit string) bool) {
-	m.forget(func(f *Failure) bool { return f.Kind == failedPromote && f.Unit != "" && !f.IsBarring && !isMember(f.Unit) })
+	m.forget(func(f *Failure) bool {
+		return f.Kind == failedPromote && f.Unit != "" && !f.IsBarring && !isMember(f.Unit)
+	})
 }
 
 // ClearBackoff ends the count after a successful promote to the same role or to master.

@@ -22,10 +22,16 @@ const (
 	maxPings    = 64
 )
 
+// Ending names the units that an operator stops or restarts.
+type Ending struct {
+	Units     []string
+	IsRestart bool
+}
+
 // EndDemoted calls the demote callbacks of the primaries among the units, and of those that systemd ends with them. It then runs end, which
-// stops the units, or restarts them if isRestart is set. view is from before the checks of the units began to rest.
-// It is for tasks.
-func EndDemoted(ctx context.Context, h *host.Host, view *levels.View, units []string, isRestart bool, end func() error) (err error) {
+// stops or restarts the units. view is from before the checks of the units began to rest. It is for tasks.
+func EndDemoted(ctx context.Context, h *host.Host, view *levels.View, ending Ending, end func() error) (err error) {
+	units := ending.Units
 	isPrimary := func(r levels.Registration) bool { return len(machine.DemoteCallbacks(view, r.Unit)) > 0 }
 	if len(units) == 0 || !slices.ContainsFunc(view.Registrations, isPrimary) {
 		return end()
@@ -35,7 +41,7 @@ func EndDemoted(ctx context.Context, h *host.Host, view *levels.View, units []st
 		return fmt.Errorf("find the primaries to demote: %w", err)
 	}
 	defer func() { // fails only at the exit, and the next process does the same
-		over := machine.EndPlanned{Units: units, IsOver: true, HasStopped: err == nil && !isRestart}
+		over := machine.EndPlanned{Units: units, IsOver: true, HasStopped: err == nil && !ending.IsRestart}
 		_ = h.Tasks.Do(context.WithoutCancel(ctx), func() { h.Push(over) })
 	}()
 	_, err = h.Ask(ctx, core.Request{Event: machine.EndPlanned{Units: units, Hung: hungClients(ctx, h, view, units)}})

@@ -41,7 +41,7 @@ func TestTrialPrimariesUnderRandomEvents(t *testing.T) {
 		p.Printf("event %d at %.1f: %v on %s; the master is %s", i+1, lab.Now().Seconds(), e, node.Name, master.Name)
 		p.Fault("%v on %s", e, node.Name)
 		from := lab.Now()
-		master, vice = p.playAndJudge(node, e)
+		master, _ = p.playAndJudge(node, e)
 		var cost time.Duration
 		for _, outage := range history.Outages(history.Span{From: from, To: lab.Now()}, p.answers(allTiers), minOutage) {
 			cost += outage.Length()
@@ -176,10 +176,10 @@ func (p primaries) playAndJudge(node *lab.Node, e event) (master, vice *lab.Node
 		limit += harness.CalmLease // the other nodes learn nothing until the lease ends
 	}
 	defer p.monitorStatus(limit)()
-	switch {
-	case e.fault == partCrash:
+	switch e.fault {
+	case partCrash:
 		harness.Shell(p.T, node, "kill -KILL $(systemctl show -P MainPID "+e.part+" | grep -vx 0)")
-	case e.fault == partRestart:
+	case partRestart:
 		harness.Shell(p.T, node, "systemctl restart "+e.part)
 	default:
 		p.strike(node, e)()

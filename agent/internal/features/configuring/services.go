@@ -43,7 +43,7 @@ func (f *Feature) stopServices(ctx context.Context, now, next *config.Config) er
 		return fmt.Errorf("reload: change the services: %w", err)
 	}
 
-	return configchange.EndDemoted(ctx, f.Host, view, units, false, func() error {
+	return configchange.EndDemoted(ctx, f.Host, view, configchange.Ending{Units: units}, func() error {
 		for rank := levels.Last.Rank(); rank >= 0; rank-- {
 			if err := f.stopRemoved(ctx, resync.Union(byRank[rank])); err != nil {
 				return err

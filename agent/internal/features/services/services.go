@@ -136,7 +136,7 @@ func (f *Feature) begin(requester context.Context, request startRequest, reply c
 // restart leaves the order to systemd. To the levels it is a restart by systemctl: no fault, unless the unit fails. The checks of the
 // unit rest meanwhile, so that their next verdict is on the new process.
 func (f *Feature) restart(ctx context.Context, view *levels.View, unit string) error {
-	err := configchange.EndDemoted(ctx, f.Host, view, []string{unit}, true, func() error {
+	err := configchange.EndDemoted(ctx, f.Host, view, configchange.Ending{Units: []string{unit}, IsRestart: true}, func() error {
 		ctx, cancel := context.WithTimeout(ctx, f.Units.TaskTimeout())
 		defer cancel()
 		if err := f.Tasks.Try(ctx, f.requireNoRun); err != nil { // the restart would cut the demote of that run short

@@ -70,7 +70,7 @@ func configurationBugs() []mutant {
 	return []mutant{
 		{
 			"configuration-leaves-a-service-running", featuresDir + "configuring/services.go",
-			"!change.IsWanted && change.IsActive {", "!change.IsWanted && change.IsActive != BUG {",
+			"!change.IsWanted && change.IsActive &&", "!change.IsWanted && change.IsActive != BUG &&",
 			"an apply removes or stops a service, and succeeds: the service keeps running",
 		},
 		{

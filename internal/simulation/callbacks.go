@@ -83,7 +83,8 @@ func (j *judge) noteCall(g *program, c *call) {
 	if c.leadsToMaster() && !c.CatchUp {
 		u.pinged = nil
 	}
-	isEnding := u.pinged == g                                                                         // it is demoted alone, and promoted again if it survives
+	// A program that an operator ends is demoted alone, and promoted again if it survives.
+	isEnding := u.pinged == g
 	makesMaster := c.leadsToMaster() || c.Position.Sequence == levels.Init && u.system.electedAt != 0 // that one outlasts the role
 	if c.CatchUp && (!u.hasTrait(history.CatchUp) && !makesMaster || g.isPrimary && !isEnding && slices.ContainsFunc(g.calls, isSame)) {
 		j.fail(InvariantLeftAlone, "needless-call", m, "replays %v to %s", c.Position, u.short)

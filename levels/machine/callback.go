@@ -292,12 +292,8 @@ func (t *tracker) unreadyComponents(hasEnded func(unit string) bool) (members []
 		}
 	}
 	for i := range t.Absent {
-		switch a := &t.Absent[i]; {
-		case !a.CatchUp && !servesRole(&a.Registration):
-		case a.IsOverdue && t.mustReturn(a):
-			add(&a.Registration, levels.OutcomeFailed, overdueReason(a))
-		case !a.IsOverdue && !a.HasLostBus && (catchesUp(&a.Registration, t.role) || t.mustReturn(a)):
-			add(&a.Registration, levels.OutcomeWaiting, reasonAbsent)
+		if outcome, reason := t.absence(&t.Absent[i]); reason != "" {
+			add(&t.Absent[i].Registration, outcome, reason)
 		}
 	}
 	for i := range t.Ending {

@@ -65,6 +65,19 @@ func (t *tracker) mustReturn(a *absentCallback) bool {
 	return !a.IsReplaced && len(t.targets.LastingOf(a.Unit)) > 0 && (a.Position.Sequence != levels.Init || a.CatchUp || a.HasLostBus)
 }
 
+// absence says how the status counts a callback that is away. The reason is empty if it does not count.
+func (t *tracker) absence(a *absentCallback) (_ levels.Outcome, reason string) {
+	switch {
+	case !a.CatchUp && !servesRole(&a.Registration):
+	case a.IsOverdue && t.mustReturn(a):
+		return levels.OutcomeFailed, overdueReason(a)
+	case !a.IsOverdue && !a.HasLostBus && (catchesUp(&a.Registration, t.role) || t.mustReturn(a)):
+		return levels.OutcomeWaiting, reasonAbsent
+	}
+
+	return levels.OutcomeWaiting, ""
+}
+
 // rememberClients removes the registrations whose connection has ended.
 func (t *tracker) rememberClients(hasEnded func(levels.Registration) bool, hasLostBus, wasUnwatched bool) {
 	for _, r := range t.Registrations {

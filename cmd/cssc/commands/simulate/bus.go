@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"strings"
@@ -47,6 +48,8 @@ func startBus() (string, error) {
 	var said []string
 	for lines := bufio.NewScanner(output); lines.Scan(); {
 		if strings.HasPrefix(lines.Text(), "unix:") {
+			go func() { _, _ = io.Copy(io.Discard, output) }() // if the pipe were closed, SIGPIPE would end the bus at its next warning
+
 			return lines.Text(), nil
 		}
 		said = append(said, lines.Text())

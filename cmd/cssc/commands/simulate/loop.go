@@ -85,7 +85,7 @@ func (n *node) serve(ctx context.Context, address string) (stop func(), _ error)
 	case <-time.After(cli.CallTimeout):
 		stop()
 
-		return nil, cli.Fail(cli.Unreachable, fmt.Errorf("simulate: the private bus at %s does not accept this user", address))
+		return nil, cli.Fail(cli.Unreachable, fmt.Errorf("simulate: the private bus at %s does not answer", address))
 	}
 }
 

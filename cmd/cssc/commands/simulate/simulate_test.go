@@ -1,9 +1,13 @@
 package simulate
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
+
+	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 )
@@ -21,5 +25,25 @@ func TestMemberIsRefused(t *testing.T) {
 	}
 	if code, _ := cli.Classify(refuseMember(absent, file)); code != cli.Refused {
 		t.Errorf("with an unreadable configuration: got exit status %d, want %d", code, cli.Refused)
+	}
+}
+
+// dbus-daemon logs a reload. It also logs, just after its address, that it cannot raise a limit.
+func TestBusSurvivesItsOwnWarnings(t *testing.T) { //nolint:paralleltest // it kills the children of this process
+	defer adoptOrphans()()
+	address, err := startBus()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 3 { // the second collection runs the cleanups of the first
+		conn, err := dbus.Connect(address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		runtime.GC()
+		err = conn.BusObject().Call("org.freedesktop.DBus.ReloadConfig", 0).Err
+		if err = errors.Join(err, conn.Close()); err != nil {
+			t.Fatal(err)
+		}
 	}
 }

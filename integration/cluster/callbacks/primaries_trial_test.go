@@ -20,6 +20,9 @@ import (
 // maxEventCost is the longest time without service that one event may cause.
 const maxEventCost = 15 * time.Second
 
+// loopTime is the longest time for which a client counts as being in a restart loop, after three events that have made it exit.
+const loopTime = time.Minute
+
 // TestTrialPrimariesUnderRandomEvents
 //
 // Goal: an application of primaries that each register in one call never has two primaries, is never green without one, promotes no tier
@@ -41,7 +44,7 @@ func TestTrialPrimariesUnderRandomEvents(t *testing.T) {
 		p.Printf("event %d at %.1f: %v on %s; the master is %s", i+1, lab.Now().Seconds(), e, node.Name, master.Name)
 		p.Fault("%v on %s", e, node.Name)
 		from := lab.Now()
-		master, _ = p.playAndJudge(node, e)
+		master, vice = p.playAndJudge(node, e)
 		var cost time.Duration
 		for _, outage := range history.Outages(history.Span{From: from, To: lab.Now()}, p.answers(allTiers), minOutage) {
 			cost += outage.Length()
@@ -56,7 +59,6 @@ func TestTrialPrimariesUnderRandomEvents(t *testing.T) {
 		if t.Failed() {
 			t.FailNow()
 		}
-		master, vice = p.renewClients(master)
 	}
 	p.Printf("the worst event has cost %.1f s", worst.Seconds())
 }
@@ -188,29 +190,11 @@ func (p primaries) playAndJudge(node *lab.Node, e event) (master, vice *lab.Node
 	return p.awaitPrimaries()
 }
 
-// renewClients stands for a calm minute between the events. Without that, three exits of a client are a restart loop.
-func (p primaries) renewClients(before *lab.Node) (master, vice *lab.Node) {
-	p.T.Helper()
-	for _, node := range p.Members() {
-		if strings.TrimSpace(node.Run(p.T, "systemctl", "show", "-P", "NRestarts", "client")) != "0" {
-			p.RequireSuccess(before, "cssc", "service", "stop", "client", "--yes")
-			p.RequireSuccess(before, "cssc", "service", "start", "client", "--yes")
-
-			break
-		}
-	}
-	if master, vice = p.awaitPrimaries(); master != before {
-		p.T.Fatalf("the restart of the clients has made %s master", master.Name)
-	}
-
-	return master, vice
-}
-
 // awaitPrimaries returns the master and the vice, once only the master serves and the status is green on all nodes.
 func (p primaries) awaitPrimaries() (master, vice *lab.Node) {
 	p.T.Helper()
 	p.WaitStable()
-	lab.Eventually(p.T, recoveryTimeout, "a healthy application", func() error {
+	lab.Eventually(p.T, recoveryTimeout+loopTime, "a healthy application", func() error {
 		for _, node := range p.Members() {
 			if output, code, err := node.Exec("cssc", "status", "--check"); err != nil || code != 0 {
 				return errors.Join(err, fmt.Errorf("the status of %s is\n%s", node.Name, output))

@@ -205,7 +205,7 @@ func (w *stopping) request(ctx context.Context, s *session) error {
 	for _, p := range w.parts {
 		switch st := states[p.unit]; {
 		case p.finished:
-		case w.hasStopped(ctx, s, p.unit, st):
+		case w.hasStopped(ctx, s, p.unit, st) && (!w.kill || !s.owesStop(ctx, p.unit, st)):
 			w.finishPart(p, levels.OutcomeAlready, "")
 		default:
 			units = append(units, p.unit)
@@ -260,7 +260,11 @@ func (w *stopping) finish(ctx context.Context, s *session, p *part, st *state, r
 	}
 	outcome, reason := classifyStop(st, result, why)
 	mustUndo := !w.kill && isMasterTarget(w.target)
-	if st.activeState == "failed" && mustUndo && s.hasFailedToUndo(ctx, p.unit) {
+	switch {
+	case w.kill && s.owesStop(ctx, p.unit, st):
+		outcome = levels.OutcomeFailed
+		reason = s.repeatStop(ctx, p.unit)
+	case st.activeState == "failed" && mustUndo && s.hasFailedToUndo(ctx, p.unit, "exit-code", "timeout", "signal", "core-dump", "oom-kill"):
 		outcome = levels.OutcomeFailed
 		reason = "its stop command failed, so what it has set up may remain; see: journalctl -u " +
 			shell.Quote(p.unit)
@@ -287,13 +291,13 @@ func (w *stopping) handleRemaining(ctx context.Context, s *session, p *part, st 
 	return true
 }
 
-// hasFailedToUndo reports whether a failed unit is a oneshot service that had started successfully. The absence of processes
-// proves nothing for it. A resource repeats its stop in ExecStopPost=.
-func (s *session) hasFailedToUndo(ctx context.Context, unit string) bool {
+// hasFailedToUndo reports whether a failed unit is a oneshot service that had started successfully, and has one of the results. The
+// absence of processes proves nothing for it. A resource repeats its stop in ExecStopPost=.
+func (s *session) hasFailedToUndo(ctx context.Context, unit string, results ...string) bool {
 	properties := s.typeProperties(ctx, unit, "Type", "ExecMainStatus")
 
 	return !isResource(unit) && value[string](properties, "Type") == "oneshot" && value[int32](properties, "ExecMainStatus") == 0 &&
-		slices.Contains([]string{"exit-code", "timeout", "signal", "core-dump", "oom-kill"}, value[string](properties, "Result"))
+		slices.Contains(results, value[string](properties, "Result"))
 }
 
 // maxSurvivals is how often a stop with Kill finds processes in an inactive unit before it gives up.

@@ -354,6 +354,7 @@ late. Network file systems and local disks are not affected. _Do:_ leave it on. 
 access at a lower level of _promote_; _sg_persist_ and _mpathpersist_ cannot, because they need Pacemaker.
 
 *A stop command that fails.* A failed ExecStop= of a oneshot service fails a planned handover, and the master starts the service again.
+One that a kill has cut short runs again until it succeeds, and the status fails meanwhile.
 Otherwise a plain service counts as stopped once its processes are gone. _Do:_ use a mount unit
 or a _[[resource]]_ for anything that outlasts its processes. *cssc* trusts a resource agent that reports a successful stop.
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
@@ -98,7 +99,12 @@ func (r *Role) StopLeftovers() {
 			r.logFoundRunning(members, order.Kill)
 		}
 
-		return func() { r.endStop(mastership.Unstopped(order.Units, members, err)) }
+		return func() {
+			r.stopFailures = lists.FilterMap(members, func(m levels.Member) (string, bool) {
+				return m.Unit + ": " + m.Reason, m.Outcome == levels.OutcomeFailed
+			})
+			r.endStop(mastership.Unstopped(order.Units, members, err))
+		}
 	})
 }
 
@@ -202,6 +208,9 @@ func (r *Role) describeLeftovers(view *levels.View, found *problems.Registry) {
 		}
 		text := fmt.Sprintf("%[1]s %[2]s, which only a master may run, and %[3]s; "+
 			"on %[1]s, end what keeps it from stopping, or reboot", node, problem, effect)
+		if node == view.Node {
+			text = strings.Join(append([]string{text}, r.stopFailures...), "; ")
+		}
 		found.Put("leftovers of "+string(node), levels.NewProblem(levels.ProblemLeftoverUnits, text).WithNode(node))
 	}
 }

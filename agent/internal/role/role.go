@@ -39,6 +39,8 @@ type Role struct {
 	files        roleFiles
 	exit         exit
 	isStopAtWork bool
+	// stopFailures explain the last attempt to stop the leftovers.
+	stopFailures []string
 	// cancelStop ends the attempt to stop the leftovers. It is nil if there is none.
 	cancelStop context.CancelFunc
 	// alarmed are the nodes whose leftovers the journal has reported.

@@ -122,3 +122,35 @@ func TestTrialClosedClientEndsItsCallbacks(t *testing.T) {
 		t.Errorf("the job has begun %d times, want once", runs)
 	}
 }
+
+// TestTrialStopCommandIsOwed
+//
+// Goal: what a oneshot service has set up does not remain under a green status, after the end of the lease has killed its stop command.
+func TestTrialStopCommandIsOwed(t *testing.T) {
+	t.Parallel()
+	s, master := newScripts(t, 3, "")
+	for _, node := range s.Members() {
+		node.WriteFile(t, "/etc/default/export", "STEP=stop\n")
+		node.WriteFile(t, "/etc/systemd/system/export.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nWorkingDirectory=-/lab\n"+
+			"EnvironmentFile=/etc/default/export\nExecStart=/usr/local/bin/work %N start\nExecStop=/usr/local/bin/work %N $STEP\n")
+	}
+	s.Expect(master, 0, "cssc service add export --yes")
+	for _, end := range []string{"repair", "by hand"} {
+		hold := "/lab/hold-" + master.Name + "-export-stop"
+		from := len(s.ReadShared(callsFile))
+		s.TouchShared(hold)
+		s.isolateUntilTakeover(master)
+		harness.NodeOf(t, master).AwaitCheck(6, "systemctl reset-failed export.service")
+		if end == "repair" {
+			s.RemoveShared(hold)
+			awaitCall(s.Cluster, from, master.Name+" export stop end")
+		} else {
+			s.TouchShared("/lab/fail-" + master.Name + "-export-stop")
+			s.RemoveShared(hold)
+			s.Expect(master, 6, "cssc status --check", "export.service")
+			s.RequireSuccess(master, "systemctl", "reset-failed", "export.service")
+		}
+		s.WaitCheck(0, "")
+		master = s.WaitRoles().Master
+	}
+}

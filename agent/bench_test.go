@@ -100,6 +100,7 @@ func (idleUnits) StatusTexts(context.Context, []string) (map[string]string, erro
 func (idleUnits) Ended(context.Context, []string) ([]levels.Member, error) { return nil, nil }
 
 func (idleUnits) Restart(context.Context, string) error                          { return nil }
+func (idleUnits) ForgetExits([]string)                                           {}
 func (idleUnits) ShareServers(serviceunit.Servers) map[string]serviceunit.Server { return nil }
 func (idleUnits) Unanswered() []serviceunit.Unanswered                           { return nil }
 func (idleUnits) ReloadUnit(context.Context, string) (string, error)             { return "", nil }

@@ -156,6 +156,8 @@ func (f *fakeUnits) TypedUnstartable(ctx context.Context, units []string) (list 
 
 func (*fakeUnits) Restart(context.Context, string) error { return errors.ErrUnsupported }
 
+func (*fakeUnits) ForgetExits([]string) {}
+
 func (*fakeUnits) ShareServers(serviceunit.Servers) map[string]serviceunit.Server { return nil }
 
 func (f *fakeUnits) SliceUses(context.Context, []string) ([]serviceunit.SliceUse, error) {

@@ -43,6 +43,8 @@ type loop struct {
 	eventful bool
 	// isConnected reports that the agent has its bus name, isReady that systemd knows.
 	isConnected, isReady bool
+	// primaryChanges is that of the levels at the last resync.
+	primaryChanges uint64
 	// outage is that of the last status, apart from a wait of an elected master.
 	outage levels.Outage
 }

@@ -26,6 +26,10 @@ func (l *loop) startResync(levels.Instant) {
 	known := l.Units.Members
 	query := &resync.Query{IsFirst: !l.Startup.AcceptsRequests, Tasks: l.Units.Begun, Marker: activeconfig.Marker(c)}
 	query.Expected, query.Observed = l.expected()
+	if changes := l.Levels.PrimaryChanges(); changes != l.primaryChanges { // a client may exit whenever it loses its server
+		l.primaryChanges = changes
+		l.Units.Port.ForgetExits(l.Levels.WithoutPrimaries(query.Observed))
+	}
 	query.Clients.Units = l.Resync.Clients()
 	var shares []host.Resync
 	if query.IsFirst {

@@ -48,7 +48,7 @@ func (h *restartHistory) observe(st *state) {
 	if h.runTime >= stableRunTime {
 		h.exits = 0
 	}
-	h.exits = h.exits + 1
+	h.exits++
 	h.invocation = st.invocation
 	h.activeExit = st.activeExit
 }
@@ -107,6 +107,17 @@ func (w *restartWatch) forget(unit string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.histories, busPath(unit))
+}
+
+// ForgetExits ends the rows of exits of the units, except one that is a loop already.
+func (d *Driver) ForgetExits(units []string) {
+	d.restarts.mu.Lock()
+	defer d.restarts.mu.Unlock()
+	for _, unit := range units {
+		if h := d.restarts.histories[busPath(unit)]; h != nil && h.exits < loopExits {
+			h.exits = 0
+		}
+	}
 }
 
 // retain returns those of the units that have a history, and forgets all others.

@@ -64,3 +64,17 @@ func TestRestartLoop(t *testing.T) {
 		}
 	}
 }
+
+func TestForgottenExitsMakeNoLoop(t *testing.T) {
+	t.Parallel()
+	for exits, want := range map[int]levels.Outcome{loopExits - 1: levels.OutcomeWaiting, loopExits: levels.OutcomeFailed} {
+		history := &restartHistory{exits: exits}
+		d := &Driver{restarts: restartWatch{histories: map[string]*restartHistory{busPath("a.service"): history}}}
+		d.ForgetExits([]string{"a.service"})
+		st := state{activeState: "activating", subState: "auto-restart", invocation: "next"}
+		history.observe(&st)
+		if got, _, _ := history.classify(&st, 1); got != want {
+			t.Errorf("after %d exits, a new master and another exit: got %v, want %v", exits, got, want)
+		}
+	}
+}

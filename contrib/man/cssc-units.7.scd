@@ -224,7 +224,8 @@ Give a script *Type=oneshot*, so that its level waits for it. Give a daemon any 
 a failure. A failure is reported at once, or at the end of a run in progress; *on_member_failure* in *cssc.toml*(5) says what follows.
 
 A unit does not count as running while systemd restarts it. It is in a _restart loop_ when it has exited three times without being active
-for a minute in between, whatever *RestartSec=* and the start limit say. For a service that exits regularly, use a timer, or *on_failure =
+for a minute in between, whatever *RestartSec=* and the start limit say. A client may exit whenever it loses its server, so the count
+begins anew with each master, and when another service is primary again after a restart. For a service that exits regularly, use a timer, or *on_failure =
 "continue"*.
 
 *Restart=* also holds during a start: the level waits for up to three attempts, unless *RestartSec=* is a minute or more.
@@ -271,6 +272,10 @@ unwatched for two minutes.
 
 A unit has stopped when systemd reports it as inactive, or as failed without a process. Processes that remain in the control group of a
 master's service, as with *KillMode=process*, get SIGTERM, and the handover waits for them.
+
+If a kill has ended the *ExecStop=* of a oneshot service, that command is _owed_, because its work outlives the unit. The agent repeats it
+in a transient service with the unit's user, environment, directories and capabilities, until it succeeds. If you have done the work by hand,
+run *systemctl reset-failed* on the unit.
 
 When the agent first starts on a node of a cluster, it stops the running units of the master as *systemctl stop* would. The
 elected master starts them again.

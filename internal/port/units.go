@@ -38,6 +38,8 @@ type Units interface {
 	Starts(ctx context.Context, units []string) map[string]levels.UnitStart
 	// Ended returns those of the units that have ended and that systemd will not start again. See levels.MembersEnded.
 	Ended(ctx context.Context, units []string) ([]levels.Member, error)
+	// ForgetExits keeps the past exits of the units from adding up to a restart loop.
+	ForgetExits(units []string)
 	Unanswered() []serviceunit.Unanswered
 	SliceUses(ctx context.Context, members []string) ([]serviceunit.SliceUse, error)
 	ShareServers(known serviceunit.Servers) map[string]serviceunit.Server

@@ -271,6 +271,8 @@ func (unitsPort) SliceUses(context.Context, []string) ([]serviceunit.SliceUse, e
 }
 
 // Unanswered finds nothing, because the simulated units have no sockets.
+func (unitsPort) ForgetExits([]string) {}
+
 func (unitsPort) Unanswered() []serviceunit.Unanswered { return nil }
 
 func (unitsPort) ShareServers(serviceunit.Servers) map[string]serviceunit.Server { return nil }

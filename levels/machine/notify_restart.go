@@ -3,6 +3,7 @@ package machine
 import (
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -47,6 +48,21 @@ func (m *Machine) noteProgress(ev MasterProgress) {
 	default: // the levels of the earlier ones are unknown
 		m.reconnectFrom(0)
 	}
+}
+
+// PrimaryChanges returns a number that changes with the master, and when a primary has restarted there.
+func (m *Machine) PrimaryChanges() uint64 {
+	return uint64(m.state.Term)<<32 + uint64(m.state.Restarts.Count+m.state.SeenRestarts.Count)
+}
+
+// WithoutPrimaries returns those of the units that have no promote callback.
+func (m *Machine) WithoutPrimaries(units []string) []string {
+	isPrimary := map[string]bool{}
+	for r := range m.callbacks.knownCallbacks() {
+		isPrimary[r.Unit] = isPrimary[r.Unit] || r.Position.Sequence == levels.Promote
+	}
+
+	return lists.Filter(units, func(unit string) bool { return !isPrimary[unit] })
 }
 
 func (m *Machine) reconnectFrom(rank int) {

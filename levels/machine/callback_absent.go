@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -45,8 +46,11 @@ func (a *absentCallback) hasReconnectedAs(r *levels.Registration) bool {
 }
 
 func overdueReason(a *absentCallback) string {
-	return fmt.Sprintf(advice.CallbackOverdue, shell.Quote(a.Unit))
+	return fmt.Sprintf(advice.CallbackOverdue, shell.Quote(a.home()))
 }
+
+// home returns the unit that would register the callback again.
+func (a *absentCallback) home() string { return cmp.Or(a.Caller, a.Unit) }
 
 func (s *callbacks) absent(key registrationKey) *absentCallback {
 	return lists.FindPointer(s.Absent, func(a *absentCallback) bool { return keyOf(&a.Registration) == key })
@@ -62,7 +66,7 @@ func (s *callbacks) forgetAbsent(key registrationKey) {
 
 // mustReturn reports whether a lasting absence is a fault. A service may well close its connection after its init.
 func (t *tracker) mustReturn(a *absentCallback) bool {
-	return !a.IsReplaced && len(t.targets.LastingOf(a.Unit)) > 0 && (a.Position.Sequence != levels.Init || a.CatchUp || a.HasLostBus)
+	return !a.IsReplaced && len(t.targets.LastingOf(a.home())) > 0 && (a.Position.Sequence != levels.Init || a.CatchUp || a.HasLostBus)
 }
 
 // absence says how the status counts a callback that is away. The reason is empty if it does not count.
@@ -133,7 +137,7 @@ func (t *tracker) expireAbsent() {
 			a.Until = 0
 			a.IsOverdue = true
 		}
-		isOver := a.IsOverdue && !t.mustReturn(a) || t.isSwitchedOff(a.Unit)
+		isOver := a.IsOverdue && !t.mustReturn(a) || t.isSwitchedOff(a.Unit) || t.isSwitchedOff(a.home())
 		if isOver && (a.IsReplaced || a.Unit == "" || t.undemotedIndex(keyOf(&a.Registration)) < 0) {
 			t.forgetCallback(keyOf(&a.Registration))
 		}
@@ -144,8 +148,8 @@ func (t *tracker) expireAbsent() {
 func (t *tracker) clientUnits(mayStartReturning bool) []string {
 	units := slices.Concat(t.Stopped)
 	for i := range t.Absent {
-		if unit := t.Absent[i].Unit; unit != "" && !slices.Contains(t.Returning, unit) {
-			units = append(units, unit)
+		if a := &t.Absent[i]; a.Unit != "" && !slices.Contains(t.Returning, a.Unit) {
+			units = append(units, a.Unit, a.home())
 		}
 	}
 	if !t.run.exists() {
@@ -168,6 +172,8 @@ type clientEnd struct {
 	isStopped bool
 }
 
+func (e clientEnd) staysDown() bool { return e.Outcome != levels.OutcomeWaiting && !e.isRestarted }
+
 // observeUnits applies the state of the units. It returns the components that it has forgotten, each with whether that was for a stop.
 func (t *tracker) observeUnits(ev ClientUnitsObserved, ended map[string]clientEnd) (wasStopped map[string]bool) {
 	wasStopped = map[string]bool{}
@@ -188,6 +194,9 @@ func (t *tracker) observeUnits(ev ClientUnitsObserved, ended map[string]clientEn
 		case hasEnded:
 			a.ClosedAt = 0
 			t.noteEndedClient(a, member, wasStopped)
+		case ended[a.Caller].staysDown() && !slices.Contains(t.Returning, a.Caller): // what the script has promoted runs on
+			a.Until = 0
+			a.IsOverdue = true
 		case a.ClosedAt != 0:
 			a.ClosedAt = 0
 		case a.Until == 0 && !a.IsOverdue:
@@ -209,7 +218,7 @@ func runsOn(a *absentCallback, start levels.UnitStart, member clientEnd, hasEnde
 
 func (t *tracker) noteEndedClient(a *absentCallback, member clientEnd, wasStopped map[string]bool) {
 	switch {
-	case member.Outcome == levels.OutcomeWaiting || member.isRestarted:
+	case !member.staysDown():
 		if !a.IsReplaced {
 			*a = absentCallback{Registration: a.Registration}
 		}

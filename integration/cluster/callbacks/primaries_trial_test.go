@@ -84,6 +84,22 @@ func TestTrialFailedDemoteEndsTheNamedUnit(t *testing.T) {
 	}
 }
 
+// TestTrialStoppedScriptDelaysNoFailover stops the script on a master whose Redis has saved its role.
+func TestTrialStoppedScriptDelaysNoFailover(t *testing.T) {
+	t.Parallel()
+	p := newPrimaries(t)
+	master, _ := p.awaitPrimaries()
+	master.Run(t, "redis-cli", "-e", "config", "rewrite")
+	from := lab.Now()
+	master.Run(t, "systemctl", "stop", "redis-role")
+	p.awaitServedWithout(master)
+	if cost := lab.Now() - from; cost > maxEventCost {
+		t.Errorf("the failover has taken %v", cost)
+	}
+	master.Run(t, "systemctl", "start", "redis-role")
+	p.awaitPrimaries()
+}
+
 // primaries is an application whose parts are primaryUnits.
 type primaries struct{ *application }
 
@@ -149,10 +165,9 @@ func (p primaries) install(node *lab.Node) {
 	for _, unit := range primaryUnits() { // the events follow each other faster than systemd allows by default
 		node.WriteFile(t, units+unit+".service.d/lab.conf", "[Unit]\nStartLimitIntervalSec=0\n")
 	}
-	settings, err := os.ReadFile(filepath.Join(node.Root(), "etc/redis/redis.conf"))
+	node.Copy(t, example("redis-standby.conf"), units+"redis-server.service.d/standby.conf")
 	wants := filepath.Join(node.Root(), units, "multi-user.target.wants")
-	err = errors.Join(err,
-		os.WriteFile(filepath.Join(node.Root(), "etc/redis/redis.conf"), append(settings, "replicaof 127.0.0.1 0\n"...), 0),
+	err := errors.Join(
 		os.WriteFile(filepath.Join(node.Root(), "usr/local/bin/redis-role"), []byte(roleScript), 0o755),
 		os.Remove(wants+"/mariadb.service"), os.Remove(wants+"/redis-sentinel.service"), os.Symlink(units+"page.service", wants+"/page.service"))
 	if err != nil {

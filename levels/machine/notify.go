@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -140,6 +141,9 @@ func (m *Machine) masterCallDone(ev CallbackDone) (found bool, err error) {
 	reason := ""
 	if !ev.OK {
 		reason = givenReason(ev.Message)
+	}
+	if ending := lists.FindPointer(m.callbacks.Ending, func(e *endingCallback) bool { return e.Tag == ev.Tag }); ending != nil {
+		ending.HasSucceeded = ev.OK
 	}
 	m.tracker().endCatchUp(&m.state.MasterCalls[i], reason)
 	m.countRestart(&m.state.MasterCalls[i])

@@ -47,6 +47,8 @@ type endingCallback struct {
 	IsDue  bool       `json:"due,omitempty"`
 	Tag    levels.Tag `json:"tag,omitempty"`
 	IsHung bool       `json:"hung,omitempty"`
+	// HasSucceeded means that the program has answered that call with a success.
+	HasSucceeded bool `json:"succeeded,omitempty"`
 	// IsOver means that the owner has finished. The entry then lasts for the calls, and afterwards until Until.
 	IsOver bool           `json:"over,omitempty"`
 	Until  levels.Instant `json:"until,omitempty"`
@@ -89,6 +91,9 @@ func (m *Machine) planEnd(ev EndPlanned) {
 			e.Until = 0
 			if _, isPresent := programs.present(e); isPresent && ev.HasStopped {
 				programs.forgetMissed(keyOf(&e.Registration))
+			}
+			if e.HasSucceeded && ev.HasStopped && e.Ended == e.Caller { // the unit that the script has named runs on as a standby
+				programs.noteDemoted(keyOf(&e.Registration))
 			}
 		}
 	}

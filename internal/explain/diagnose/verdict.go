@@ -22,7 +22,11 @@ type Verdict struct {
 
 // MasterVerdict judges all services of a new master by its own status, and the way of the clients to them.
 func MasterVerdict(status *levels.Status) Verdict {
-	verdict := ServiceVerdict(status, func(string) bool { return true })
+	isRestarting := map[string]bool{}
+	for _, service := range status.Services { // a client on all nodes may have exited because the old master has left
+		isRestarting[service.Unit] = service.State == levels.ServiceStarting && service.Target.Group == levels.Init.String()
+	}
+	verdict := ServiceVerdict(status, func(unit string) bool { return !isRestarting[unit] })
 	switch {
 	case verdict.Failure != "":
 	case status.Role != levels.RoleMaster:

@@ -83,3 +83,17 @@ func TestFormerMasterNamesTheFaultThatVanishedWithItsRole(t *testing.T) {
 		}
 	}
 }
+
+func TestMasterVerdictWaitsForARestartingClient(t *testing.T) {
+	t.Parallel()
+	client := levels.ServiceView{Name: "client.service", Unit: "client.service", Wanted: true, Reason: "exit status 1"}
+	client.Target.Group = levels.Init.String()
+	for state, hasFailed := range map[levels.ServiceState]bool{levels.ServiceStarting: false, levels.ServiceFailed: true} {
+		client.State = state
+		status := &levels.Status{View: levels.View{Role: levels.RoleMaster}}
+		status.Services = []levels.ServiceView{client}
+		if got := MasterVerdict(status); (got.Failure != "") != hasFailed || (got.Pending == "") != hasFailed {
+			t.Errorf("a client that is %s: got %+v", state, got)
+		}
+	}
+}

@@ -6,6 +6,7 @@ Signals are handled in the thread of the main context, in the order of receipt.
 
 from __future__ import annotations
 
+import inspect
 import logging
 import threading
 from collections import deque
@@ -173,6 +174,9 @@ def _run_callback(callback: Callable[[Invocation], Any], invocation: Invocation)
         return
     try:
         result = callback(invocation)
+        if inspect.iscoroutine(result) or inspect.isgenerator(result):
+            result.close()
+            raise TypeError("an async function or a generator has not run; pass a plain function that waits for the work")
     except Exception as error:
         log.exception("%s at %s %s has failed", invocation.component, invocation.sequence, invocation.level_word)
         invocation.fail(str(error) or type(error).__name__)

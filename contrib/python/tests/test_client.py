@@ -95,6 +95,16 @@ class Invocations(ClientCase):
         self.assertTrue(answer.endswith("ä…"), answer)
         self.assertLessEqual(len(answer.encode()), 1024 + 20)
 
+    def test_an_async_callback_has_failed(self) -> None:
+        async def work(_: cssc.Invocation) -> None:
+            pass
+
+        self.client.register("naming", "demote", 3, work)
+        with self.assertLogs("cssc", "ERROR"):
+            tag = agent("invoke", "naming")
+            answer = agent("answer")
+        self.assertTrue(answer.startswith(f"{tag} false an async function"), answer)
+
     def test_every_failure_text_is_taken(self) -> None:
         self.register()
         for text, want in {

@@ -96,6 +96,9 @@ func (c *Client) callPrimary(ctx context.Context, r *desiredRegistration, call I
 		r.promoted = &state
 		c.notifyChanged()
 		c.mu.Unlock()
+		if state.isKeptStopped { // it would fail on every node; the next start is promoted
+			return nil
+		}
 
 		return primary.Promote(ctx, call)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/linux/busconn"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -22,7 +23,11 @@ const (
 )
 
 // unitState holds the properties of a unit. It is zero on a bus without systemd, such as that of cssc simulate.
-type unitState struct{ name, loadState, activeState, invocation, jobType string }
+type unitState struct {
+	name, loadState, activeState, invocation, jobType string
+	// isKeptStopped means that cssc service stop is in force.
+	isKeptStopped bool
+}
 
 // isComing reports whether the unit is on its way to a new start.
 func (u *unitState) isComing() bool {
@@ -48,6 +53,8 @@ func readUnit(ctx context.Context, conn *dbus.Conn, unit string) (unitState, err
 	state.name, _ = found["Id"].Value().(string)
 	state.loadState, _ = found["LoadState"].Value().(string)
 	state.activeState, _ = found["ActiveState"].Value().(string)
+	dropIns, _ := found["DropInPaths"].Value().([]string)
+	state.isKeptStopped = slices.ContainsFunc(dropIns, func(file string) bool { return path.Base(file) == names.StoppedDropIn })
 	invocation, _ := found["InvocationID"].Value().([]byte)
 	state.invocation = string(invocation)
 	if job, _ := found["Job"].Value().([]any); len(job) == 2 && job[0] != uint32(0) {

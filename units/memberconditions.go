@@ -83,7 +83,7 @@ func MemberShadows(root string, generated map[string]string) map[string]string {
 }
 
 // conditionDropIns are those by which the generator keeps a unit from starting.
-func conditionDropIns() []string { return []string{roleDropIn, stoppedDropIn, unlistedDropIn} }
+func conditionDropIns() []string { return []string{roleDropIn, names.StoppedDropIn, unlistedDropIn} }
 
 func writeMemberDropIn(path, text string) error {
 	if err := makePublicDir(filepath.Dir(path)); err != nil {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 func TestMemberConditions(t *testing.T) {
@@ -13,13 +15,13 @@ func TestMemberConditions(t *testing.T) {
 	const marker, condition = "cssc-config-1.target", "[Unit]\nConditionPathExists=/run/cssc/role/master\n"
 	root := t.TempDir()
 	for path, text := range map[string]string{
-		normalOutput + "/" + marker:                          "[Unit]\n",
-		normalOutput + "/web.service.d/" + roleDropIn:        condition,
-		normalOutput + "/picky.service.d/" + roleDropIn:      condition,
-		normalOutput + "/off.service.d/" + stoppedDropIn:     condition,
-		normalOutput + "/cssc-own.service.d/" + roleDropIn:   condition,
-		"/etc/systemd/system/picky.service":                  "[Unit]\nConditionPathExists=|/a\n",
-		"/etc/systemd/system/gone.service.d/" + memberDropIn: "[Unit]\n",
+		normalOutput + "/" + marker:                            "[Unit]\n",
+		normalOutput + "/web.service.d/" + roleDropIn:          condition,
+		normalOutput + "/picky.service.d/" + roleDropIn:        condition,
+		normalOutput + "/off.service.d/" + names.StoppedDropIn: condition,
+		normalOutput + "/cssc-own.service.d/" + roleDropIn:     condition,
+		"/etc/systemd/system/picky.service":                    "[Unit]\nConditionPathExists=|/a\n",
+		"/etc/systemd/system/gone.service.d/" + memberDropIn:   "[Unit]\n",
 	} {
 		path = filepath.Join(root, path)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {

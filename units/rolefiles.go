@@ -122,7 +122,7 @@ func StopConditions(installed *Installed, stopped []string) map[string]string {
 		service := installed.tree.canonical(name)
 		for _, unit := range installed.withStarted([]string{service}) {
 			if unit == service || mayKill(unit) && !hasInstanceOf(needed, unit) {
-				out[unit+".d/"+stoppedDropIn] = "# Made by cssc-generator: this service is stopped on all nodes, see cssc-units(7).\n" +
+				out[unit+".d/"+names.StoppedDropIn] = "# Made by cssc-generator: this service is stopped on all nodes, see cssc-units(7).\n" +
 					"[Unit]\nConditionPathExists=" + filepath.Join(names.RunDir, "cssc-service-start") + "\n"
 			}
 		}
@@ -135,9 +135,6 @@ func StopConditions(installed *Installed, stopped []string) map[string]string {
 func hasInstanceOf(units []string, unit string) bool {
 	return slices.ContainsFunc(units, func(other string) bool { return other == unit || template(other) == unit })
 }
-
-// stoppedDropIn has a condition that never holds. systemctl status shows its path, which names the command that ends it.
-const stoppedDropIn = "50-cssc-stopped.conf"
 
 // maskedConditions finds the units whose drop-in of [RoleConditions] is masked.
 func (i *Installed) maskedConditions() []Finding {

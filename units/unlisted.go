@@ -17,7 +17,7 @@ import (
 // Links belong to one node. If they could choose the group, the masters of two groups could run the same unit. So the agreed file decides:
 // a link cannot take a unit from the group that lists it, nor give an unlisted one to the master or the vice of a named group.
 
-// unlistedDropIn has a condition that never holds, like stoppedDropIn.
+// unlistedDropIn has a condition that never holds, like names.StoppedDropIn.
 const unlistedDropIn = "zz-cssc-unlisted.conf"
 
 // unlistedFile has a line with the unit and the target for each result of Installed.unlisted. systemd ignores it.

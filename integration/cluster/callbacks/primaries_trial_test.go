@@ -100,6 +100,23 @@ func TestTrialStoppedScriptDelaysNoFailover(t *testing.T) {
 	p.awaitPrimaries()
 }
 
+// TestTrialStoppedServerIsPromotedAtItsStart switches over while the unit that the script has named is stopped on all nodes.
+func TestTrialStoppedServerIsPromotedAtItsStart(t *testing.T) {
+	t.Parallel()
+	p := newPrimaries(t)
+	master, vice := p.awaitPrimaries()
+	for _, unit := range []string{"client", "front", "api", "redis-server"} {
+		p.RequireSuccess(master, "cssc", "service", "stop", unit, "--yes")
+	}
+	p.RequireSuccess(master, "cssc", "switchover", "--yes")
+	for _, unit := range []string{"redis-server", "api", "front", "client"} {
+		p.RequireSuccess(master, "cssc", "service", "start", unit, "--yes")
+	}
+	if now, _ := p.awaitPrimaries(); now != vice {
+		t.Errorf("%s is master, want %s", now.Name, vice.Name)
+	}
+}
+
 // primaries is an application whose parts are primaryUnits.
 type primaries struct{ *application }
 

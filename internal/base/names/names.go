@@ -119,3 +119,7 @@ const HooksRunDir = RunDir + "-hooks"
 
 // StopFailed begins the status text of a resource that repeats a failed stop.
 const StopFailed = "stop failed"
+
+// StoppedDropIn marks a service that is stopped on all nodes. It has a condition that never holds. systemctl status shows the path in that
+// condition, which names the command that ends it.
+const StoppedDropIn = "50-cssc-stopped.conf"

@@ -42,7 +42,7 @@ func (c *catchUp) obstacle() (_ levels.Outcome, reason string) {
 	case c.Failure != "":
 		return levels.OutcomeFailed, c.Failure
 	case c.isOwed():
-		return levels.OutcomeWaiting, fmt.Sprintf(advice.CallbackOwed, "is owed", levels.Demote)
+		return levels.OutcomeFailed, fmt.Sprintf(advice.CallbackOwed, "is owed", levels.Demote)
 	case c.IsGated:
 		return levels.OutcomeWaiting, reasonGated
 	default:

@@ -453,7 +453,7 @@ const (
 	CallbackAfterStop   = "%s stops at level %v, before a unit of a lower level; register for level %[2]v or lower, or add the service with --level 0"
 	CallbackWithoutRole = "%s has stopped with its role by then; add the service with --role all --level 0, or do the work in demote"
 	CallbackOverdue     = "it has not registered again; run: systemctl stop %s && systemctl start %[1]s"
-	CallbackOwed        = "its demote, which a kill has cut short, %s; it runs when the program registers. If you have done its work, run: cssc sequence skip %v"
+	CallbackOwed        = "its demote, which a kill has cut short, %s; it runs again while the program is registered. If you have done its work, run: cssc sequence skip %v"
 	StopOwed            = "its stop command, which a kill has cut short, %s. If you have done its work, run: systemctl reset-failed %s"
 	CallbackUnreached   = "[callback-unreached] the callback of %s at %v is never called: %s"
 	StrayPrimary        = "[stray-units] %s may still be primary: its demote has not succeeded, and the agent has not ended it; restart or end that program%s"

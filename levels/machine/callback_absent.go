@@ -91,7 +91,7 @@ func (t *tracker) rememberClients(hasEnded func(levels.Registration) bool, hasLo
 		}
 		switch {
 		case !hasEnded(r), !isTracked(&r):
-		case !a.HasLostBus && !isOwnService(r.Unit), len(t.Absent) >= t.config.MaxRegistrations:
+		case !a.HasLostBus && !isOwnService(r.Unit), len(t.Absent) >= t.config.MaxRegistrations, t.hasDemotedItsUnit(&r):
 			t.forgetCallback(keyOf(&r))
 		case a.HasLostBus && isOwnService(r.Unit): // it cannot return before the bus does, which the next state of its unit shows
 			a.Until = 0

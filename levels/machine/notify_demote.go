@@ -92,9 +92,6 @@ func (m *Machine) planEnd(ev EndPlanned) {
 			if _, isPresent := programs.present(e); isPresent && ev.HasStopped {
 				programs.forgetMissed(keyOf(&e.Registration))
 			}
-			if e.HasSucceeded && ev.HasStopped && e.Ended == e.Caller { // the unit that the script has named runs on as a standby
-				programs.noteDemoted(keyOf(&e.Registration))
-			}
 		}
 	}
 	if ev.IsOver || programs.role != levels.RoleMaster || programs.run.exists() {
@@ -143,6 +140,11 @@ func (t *tracker) listEnding(unit string, hung []levels.ClientID) {
 // awaitsEnd reports whether the catch-up of a callback must wait, because its process is about to be ended.
 func (s *callbacks) awaitsEnd(r *levels.Registration) bool {
 	return slices.ContainsFunc(s.Ending, func(e endingCallback) bool { return keyOf(&e.Registration) == keyOf(r) && e.PID == r.PID })
+}
+
+// hasDemotedItsUnit reports whether a script that is being ended has made a standby of the unit that it has named.
+func (s *callbacks) hasDemotedItsUnit(r *levels.Registration) bool {
+	return slices.ContainsFunc(s.Ending, func(e endingCallback) bool { return e.ID == r.ID && e.HasSucceeded && e.Ended == e.Caller })
 }
 
 // present returns the registration of the callback, if that is still of the same process.

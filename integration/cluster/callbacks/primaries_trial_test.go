@@ -100,7 +100,8 @@ func TestTrialStoppedScriptDelaysNoFailover(t *testing.T) {
 	p.awaitPrimaries()
 }
 
-// TestTrialStoppedServerIsPromotedAtItsStart switches over while the unit that the script has named is stopped on all nodes.
+// TestTrialStoppedServerIsPromotedAtItsStart switches over while the unit that the script has named is stopped on all nodes, and
+// back while the script is.
 func TestTrialStoppedServerIsPromotedAtItsStart(t *testing.T) {
 	t.Parallel()
 	p := newPrimaries(t)
@@ -109,11 +110,22 @@ func TestTrialStoppedServerIsPromotedAtItsStart(t *testing.T) {
 		p.RequireSuccess(master, "cssc", "service", "stop", unit, "--yes")
 	}
 	p.RequireSuccess(master, "cssc", "switchover", "--yes")
-	for _, unit := range []string{"redis-server", "api", "front", "client"} {
+	p.RequireSuccess(master, "cssc", "service", "start", "redis-server", "--yes")
+	harness.AwaitSuccess(t, vice, "redis-cli -e set key value")
+	p.WaitCheck(0, "")
+
+	p.RequireSuccess(master, "cssc", "service", "stop", "redis-role", "--yes")
+	process := harness.MainPIDs(t, vice, "redis-server")
+	p.RequireSuccess(vice, "cssc", "switchover", "--to", master.Name, "--yes")
+	p.WaitCheck(0, "")
+	if harness.MainPIDs(t, vice, "redis-server") != process {
+		t.Error("Redis was ended, although its script had demoted it")
+	}
+	for _, unit := range []string{"redis-role", "api", "front", "client"} {
 		p.RequireSuccess(master, "cssc", "service", "start", unit, "--yes")
 	}
-	if now, _ := p.awaitPrimaries(); now != vice {
-		t.Errorf("%s is master, want %s", now.Name, vice.Name)
+	if now, _ := p.awaitPrimaries(); now != master {
+		t.Errorf("%s is master, want %s", now.Name, master.Name)
 	}
 }
 

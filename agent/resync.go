@@ -28,7 +28,7 @@ func (l *loop) startResync(levels.Instant) {
 	query.Expected, query.Observed = l.expected()
 	if changes := l.Levels.PrimaryChanges(); changes != l.primaryChanges { // a client may exit whenever it loses its server
 		l.primaryChanges = changes
-		l.Units.Port.ForgetExits(l.Levels.WithoutPrimaries(query.Observed))
+		l.Units.Port.ForgetExits(l.Levels.MembersWithoutPrimaries())
 	}
 	query.Clients.Units = l.Resync.Clients()
 	var shares []host.Resync

@@ -55,14 +55,17 @@ func (m *Machine) PrimaryChanges() uint64 {
 	return uint64(m.state.Term)<<32 + uint64(m.state.Restarts.Count+m.state.SeenRestarts.Count)
 }
 
-// WithoutPrimaries returns those of the units that have no promote callback.
-func (m *Machine) WithoutPrimaries(units []string) []string {
+// MembersWithoutPrimaries returns the members that have no promote callback.
+func (m *Machine) MembersWithoutPrimaries() (units []string) {
 	isPrimary := map[string]bool{}
 	for r := range m.callbacks.knownCallbacks() {
 		isPrimary[r.Unit] = isPrimary[r.Unit] || r.Position.Sequence == levels.Promote
 	}
+	for _, members := range m.targets.Members {
+		units = append(units, lists.Filter(members, func(unit string) bool { return !isPrimary[unit] })...)
+	}
 
-	return lists.Filter(units, func(unit string) bool { return !isPrimary[unit] })
+	return units
 }
 
 func (m *Machine) reconnectFrom(rank int) {

@@ -147,7 +147,7 @@ func (a *fakeAgent) Register(_ context.Context, r levels.Registration) (levels.R
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, other := range a.status.Registrations {
-		if other.Component == r.Component && other.Position == r.Position {
+		if other.Component == r.Component && other.Position == r.Position && !r.IsRenewal {
 			return 0, fmt.Errorf("register %s: %w at %s", r.Component, levels.ErrAlreadyRegistered, r.Position)
 		}
 	}

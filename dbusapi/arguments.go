@@ -140,7 +140,7 @@ func parseRegistration(body []any) (levels.Registration, error) {
 	given := body[3].(map[string]dbus.Variant)
 	allowed := []option{{"cookie", "t"}, {"timeout-usec", "t"}, {"on-failure", "s"}, {"catch-up", "b"}}
 	if sequence == levels.PrimaryWord {
-		allowed = append(allowed, option{"unit", "s"})
+		allowed = append(allowed, option{"unit", "s"}, option{"renew", "b"})
 	}
 	position, err := checkPosition(sequence, level)
 	if err != nil {
@@ -155,6 +155,7 @@ func parseRegistration(body []any) (levels.Registration, error) {
 	}
 	registration = levels.Registration{Component: component, Position: position, IsPrimary: sequence == levels.PrimaryWord}
 	registration.Cookie, _ = values["cookie"].(uint64)
+	registration.IsRenewal, _ = values["renew"].(bool)
 	registration.CatchUp = values["catch-up"] == true
 	registration.NoCatchUp = values["catch-up"] == false
 	if registration.Unit, err = serviceOption(values, "unit", "redis-server.service"); err != nil {

@@ -176,17 +176,22 @@ func (l *clientLink) watchUnit(ctx context.Context, unit string) error {
 	return l.conn.AddMatchSignalContext(ctx, dbus.WithMatchSender(systemdName), dbus.WithMatchObjectPath(unitPath(unit)))
 }
 
-// renew ends a registration and makes it again. It first registers after a restart of the bus, because the agent remembers the old one.
+// renew replaces a registration in one step. It first registers after a restart of the bus, because the agent remembers the old one.
 func (c *Client) renew(ctx context.Context, link *clientLink, r *desiredRegistration) error {
 	if err := c.ensureRegistered(ctx, link, r); err != nil {
 		return err
 	}
-	if err := link.manager(ctx, "UnregisterCallback", []any{r.path}); err != nil && !errors.Is(err, levels.ErrNoSuchRegistration) {
+	var path dbus.ObjectPath
+	options := map[string]dbus.Variant{"renew": dbus.MakeVariant(true)}
+	arguments := []any{r.registration.Component, levels.PrimaryWord, int32(r.registration.Level), options}
+	if err := link.manager(ctx, "RegisterCallback", arguments, &path); err != nil {
 		return err
 	}
-	r.link = nil
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	r.path = path
 
-	return c.ensureRegistered(ctx, link, r)
+	return nil
 }
 
 // primaryOf returns the primary of a component, or nil. The caller must hold the lock.

@@ -70,6 +70,9 @@ func readUnit(ctx context.Context, conn *dbus.Conn, unit string) (unitState, err
 
 // setUnits completes a registration with the units of the caller. Unit holds the option unit, if that was given.
 func (s *Server) setUnits(ctx context.Context, r *levels.Registration) error {
+	if r.IsRenewal { // the machine knows them, and systemd is busy with the restart
+		return nil
+	}
 	client := callerIdentity(ctx)
 	own := callerUnit(ctx)
 	if r.Unit == "" {

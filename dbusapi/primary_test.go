@@ -296,15 +296,15 @@ func TestPrimaryFollowsItsUnit(t *testing.T) {
 	first := watchAnswers(server)
 	invokePart(t, server, 9, levels.Position{Sequence: levels.Promote, Level: 3}, false)
 	wantAnswer(t, first, "9 true ")
-	requests := make(chan string, 8)
-	server.agent.setHook(func(call string, _ any) {
+	requests := make(chan any, 8)
+	server.agent.setHook(func(call string, argument any) {
 		if strings.HasSuffix(call, "egister") {
-			requests <- call
+			requests <- argument
 		}
 	})
 	units.set("activating", 1) // it waits for its restart
-	if got := receive(t, "a request", requests) + " " + receive(t, "a request", requests); got != "Unregister Register" {
-		t.Errorf("the restart has caused %s", got)
+	if got, _ := receive(t, "a request", requests).(levels.Registration); !got.IsRenewal {
+		t.Errorf("the restart has caused %+v, want a renewal", got)
 	}
 	_ = client.SubscribeCancellation(testContext(t)) // waits for the registration
 	answers := watchAnswers(server)

@@ -38,6 +38,8 @@ type Registration struct {
 	// IsPrimary asks, with a level of promote, for all calls of a primary: at that level of init or promote when the node becomes master,
 	// and at the mirror level of demote when it ceases to be. The machine makes three registrations of it.
 	IsPrimary bool `json:"primary,omitempty"`
+	// IsRenewal replaces that primary of the same client, whose units it keeps, so that it is promoted again. It is only set in a request.
+	IsRenewal bool `json:"renewal,omitempty"`
 	// PartOf is set in the two for init and demote. It is the ID of the third, which is the only one that the client knows.
 	PartOf RegistrationID `json:"part_of,omitempty"`
 	// Caller is the unit of the client, if that has named another one as Unit.

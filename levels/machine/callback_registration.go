@@ -13,6 +13,13 @@ import (
 // register adds a registration, and returns its parts with their IDs. hasSucceeded means that its component has succeeded at the running
 // level.
 func (t *tracker) register(requested levels.Registration, hasSucceeded bool) ([]levels.Registration, error) {
+	if requested.IsRenewal {
+		old, _ := t.registration(t.byKey[keyOf(&requested)])
+		if err := t.unregister(old.ID, requested.Client); err != nil {
+			return nil, err
+		}
+		requested = old
+	}
 	parts := t.partsOf(requested)
 	for _, part := range parts {
 		if err := t.validateRegistration(part, len(parts)); err != nil {

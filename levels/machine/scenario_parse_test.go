@@ -120,6 +120,7 @@ func (s *scenarioRunner) registration(plain []string, named map[string]string) l
 	registration := levels.Registration{Component: plain[0], Client: clientOf(named), Unit: named["unit"], CatchUp: slices.Contains(plain, "catch-up")}
 	registration.NoCatchUp = slices.Contains(plain, "no-catch-up")
 	registration.IsPrimary = slices.Contains(plain, "primary")
+	registration.IsRenewal = slices.Contains(plain, "renew")
 	registration.EndsWithUnit = !slices.Contains(plain, "script")
 	registration.Caller = named["caller"]
 	registration.PID = uint32(s.number(cmp.Or(named["pid"], "0")))

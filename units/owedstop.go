@@ -51,11 +51,13 @@ func (s *session) repetitionOf(ctx context.Context, unit string) ([]unitProperty
 		return nil, err
 	}
 	err := cmp.Or(found["ExecStopEx"].Store(&stops), found["EnvironmentFiles"].Store(&files))
-	commands := make([]command, len(stops))
-	for i, stop := range stops {
-		err = cmp.Or(err, dbus.Store(stop[:3], &commands[i].Path, &commands[i].Arguments, &commands[i].Flags))
+	var commands []command
+	for _, stop := range stops {
+		var c command
+		err = cmp.Or(err, dbus.Store(stop[:3], &c.Path, &c.Arguments, &c.Flags))
+		commands = append(commands, c)
 	}
-	reset := command{Path: "systemctl", Arguments: []string{"systemctl", "reset-failed", "--", unit}, Flags: []string{"privileged", "no-env-expand"}}
+	reset := command{"systemctl", []string{"systemctl", "reset-failed", "--", unit}, []string{"privileged", "no-env-expand"}}
 	directory := value[string](found, "WorkingDirectory")
 	if optional, isOptional := strings.CutPrefix(directory, "!"); isOptional { // systemd reads another prefix than it writes
 		directory = "-" + optional

@@ -14,13 +14,18 @@ type notificationChecker struct {
 	progress MasterProgress
 	// terms has the term of the last call for Reconnect.
 	terms map[levels.RegistrationID]levels.Term
+	// changes has Machine.PrimaryChanges at that call.
+	changes map[levels.RegistrationID]uint64
 	// told has the nodes that the calls of a registration have named as present, observed those of the last observations.
 	told     map[levels.RegistrationID]map[levels.NodeID]bool
 	observed map[levels.NodeID]bool
 }
 
 func newNotificationChecker() notificationChecker {
-	return notificationChecker{terms: map[levels.RegistrationID]levels.Term{}, told: map[levels.RegistrationID]map[levels.NodeID]bool{}, observed: map[levels.NodeID]bool{}}
+	return notificationChecker{
+		terms: map[levels.RegistrationID]levels.Term{}, changes: map[levels.RegistrationID]uint64{},
+		told: map[levels.RegistrationID]map[levels.NodeID]bool{}, observed: map[levels.NodeID]bool{},
+	}
 }
 
 // TestRandomHistoriesDeliverNotifications applies mostly changes of master and of nodes, with restarts. Each call must keep
@@ -128,10 +133,13 @@ func (r *randomHistory) checkNotifications(event Event, result Result) {
 	}
 }
 
-// checkReconnect requires one call in a term, after the master's level and after the lower levels of this node.
+// checkReconnect requires one call in a term, and one more for each primary that has caught up since. It comes after the master's
+// level and after the lower levels of this node.
 func (r *randomHistory) checkReconnect(call Invoke) {
 	c, view, level := &r.notifications, r.machine.View(), call.Position.Level
-	if c.terms[call.Registration.ID] >= call.Info.Term {
+	hasRestarted := c.changes[call.Registration.ID] != r.machine.PrimaryChanges()
+	c.changes[call.Registration.ID] = r.machine.PrimaryChanges()
+	if last := c.terms[call.Registration.ID]; last > call.Info.Term || last == call.Info.Term && !hasRestarted {
 		r.fatal("registration %d is called twice in term %d", call.Registration.ID, call.Info.Term)
 	}
 	c.terms[call.Registration.ID] = call.Info.Term

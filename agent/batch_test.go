@@ -87,6 +87,7 @@ func TestResyncWaitsForEmptyPlainTargets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		units := slowStart{seen: make(chan string, 2)}
 		l := New(Options{Ports: Ports{Units: units, System: silentSystem{}}}).loop
+		l.Levels = machine.New(machine.Options{})
 		l.Startup.AcceptsRequests, l.View = true, &levels.View{}
 		l.Shared.Config.Store(&config.Config{})
 		l.startUnits(machine.StartUnits{Target: levels.PlainTarget("spare")})

@@ -89,6 +89,7 @@ registrations[].catch_up                       boolean, optional
 registrations[].no_catch_up                    boolean, optional
 registrations[].makes_master                   boolean, optional
 registrations[].primary                        boolean, optional
+registrations[].renewal                        boolean, optional
 registrations[].part_of                        number, optional
 registrations[].caller                         string, optional
 registrations[].ends_with_unit                 boolean, optional

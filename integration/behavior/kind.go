@@ -51,8 +51,8 @@ func (k kind) config() string {
 	}
 	var text strings.Builder
 	fmt.Fprintf(&text, "[[address]]\nip = \"%s/24\"\n%s", address, k["group"])
-	for _, unit := range k.services() {
-		fmt.Fprintf(&text, "[[service]]\nunit = %q\n%s%s", unit, k["keys"], k["group"])
+	for i, unit := range k.services() {
+		fmt.Fprintf(&text, "[[service]]\nunit = %q\n%s%s", unit, when(i == 0, k["keys"]), k["group"])
 	}
 
 	return text.String() + strings.ReplaceAll(k["cssc.toml"], "{{group}}\n", k["group"])

@@ -28,7 +28,7 @@ func loadKind(files fs.FS, name string) (kind, error) {
 		}
 	}
 	for section := range k {
-		if !path.IsAbs(section) && !slices.Contains([]string{"cssc.toml", "services", "keys", "group", "setup", "import", "image"}, section) {
+		if !path.IsAbs(section) && !slices.Contains([]string{"cssc.toml", "services", "keys", "group", "setup", "past", "import", "image"}, section) {
 			return nil, fmt.Errorf("a part has the unknown section %q", section)
 		}
 	}

@@ -19,6 +19,9 @@ const (
 // often is the number of moves, or of starts on one node, from which the table no longer counts them.
 const often = 3
 
+// restLimit is longer than the 40 s between the attempts for a service that is down everywhere.
+const restLimit = 55 * time.Second
+
 // commandEnd says how the script of an event has ended.
 type commandEnd string
 
@@ -33,6 +36,8 @@ type observation struct {
 	// holders are the nodes that have had the address in turn, beginning with the master at the event.
 	holders              []string
 	isHeld, wasHeldTwice bool
+	// rest is the time since the last move.
+	rest time.Duration
 	// hasOtherMoved is about the address of the default group, if the service has a group of its own.
 	hasOtherMoved bool
 
@@ -65,8 +70,9 @@ func (o observation) addressWords() string {
 	if !o.isHeld && !o.isRestless() {
 		words = "removed"
 	}
+	hasSettled := o.isRestless() && o.rest >= restLimit
 
-	return join(words, when(o.wasHeldTwice, "was on two nodes"), when(o.hasOtherMoved, "the other group too"))
+	return join(words, when(hasSettled, "then stays"), when(o.wasHeldTwice, "was on two nodes"), when(o.hasOtherMoved, "the other group too"))
 }
 
 func (o observation) processWords() string {

@@ -26,6 +26,8 @@ func TestAddressWords(t *testing.T) {
 		"removed":                    {holders: nodes("n1", "n2")},
 		"moved, was on two nodes":    {holders: nodes("n1", "n2"), isHeld: true, wasHeldTwice: true},
 		"moved, the other group too": {holders: nodes("n1", "n2"), isHeld: true, hasOtherMoved: true},
+
+		"moves again and again, then stays": {holders: nodes("n1", "n2", "n3", "n1"), isHeld: true, rest: time.Minute},
 	} {
 		if got := o.addressWords(); got != want {
 			t.Errorf("got %q, want %q", got, want)

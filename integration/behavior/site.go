@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/integration/behavior/life"
@@ -63,6 +64,11 @@ func newSite(ctx context.Context, t lab.TB, k kind, version Version) *site {
 			node.InstallPackages(t, packagesOf(version.UpgradedTo), "cssc", "cssc-agent")
 			s.awaitService(ctx)
 		}
+	}
+	for command := range strings.Lines(k["past"]) {
+		t.Logf("before the event, on %s: %s", s.master().Name, command)
+		s.master().Run(t, "sh", "-ec", command)
+		s.awaitService(ctx)
 	}
 
 	return s

@@ -37,8 +37,8 @@ type watcher struct {
 	client *lab.WebClient
 	// first is the master at the event.
 	first *lab.Node
-	// begin and changedAt are times of [lab.Now].
-	begin, changedAt time.Duration
+	// begin, changedAt and movedAt are times of [lab.Now].
+	begin, changedAt, movedAt time.Duration
 	// beganAt is begin by the clock of the journal.
 	beganAt time.Time
 	// earlier is the number of processes that began before the event.
@@ -128,7 +128,9 @@ func (w *watcher) startEvent(ctx context.Context, script string) <-chan commandE
 func (w *watcher) look() {
 	o, holders, lives := &w.seen, w.holders(address), w.lives()
 	if len(holders) == 1 && holders[0] != o.master() {
-		o.holders, w.changedAt = append(o.holders, holders[0]), lab.Now()
+		o.holders = append(o.holders, holders[0])
+		w.movedAt = lab.Now()
+		w.changedAt = w.movedAt
 		w.logf("the address is on %s", holders[0])
 	}
 	o.isHeld = len(holders) > 0
@@ -178,6 +180,7 @@ func (w *watcher) passesInOutage(ctx context.Context) (hasPassed bool) {
 func (w *watcher) conclude(ctx context.Context) {
 	o := &w.seen
 	w.look()
+	o.rest = lab.Now() - w.movedAt
 	o.isServed, o.longestOutage = w.outage() < gap, longestGap(w.client.Answers())
 	for node, at := range w.jobRuns() {
 		if o.hasJob = true; time.Since(at) < jobSilence {

@@ -6,7 +6,8 @@
 //	server mark           note that an event ends the local server, and print its process ID
 //
 // A file /lab/faults/NODE.FAULT or /lab/faults/all.FAULT sets a fault that outlasts a restart: slow-start, failed-start, slow-stop,
-// wrong-answer, crashes, or binds-present, with which it listens only on the addresses that exist at its start.
+// wrong-answer, crashes, overload, with which it answers wrongly while clients arrive from other machines, or binds-present, with which
+// it listens only on the addresses that exist at its start.
 package main
 
 import (

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"os/signal"
 	"strings"
@@ -21,6 +22,8 @@ const (
 	slowTime = 25 * time.Second
 	// crashTime is how long a server with the fault "crashes" works.
 	crashTime = 3 * time.Second
+	// loadTime is how long a client burdens a server with the fault "overload".
+	loadTime = time.Second
 )
 
 type server struct {
@@ -30,6 +33,7 @@ type server struct {
 	// work is held for everything that the server does, so that a hang or a computation also delays a stop, as in a single thread.
 	work               sync.Mutex
 	isWrong, isStandby bool
+	lastClient         time.Time
 }
 
 func (s *server) has(fault string) bool {
@@ -95,13 +99,16 @@ func (s *server) exit(word string, status int) {
 
 func (s *server) accept(listener int) error {
 	for {
-		socket, _, err := unix.Accept4(listener, unix.SOCK_CLOEXEC)
+		socket, peer, err := unix.Accept4(listener, unix.SOCK_CLOEXEC)
 		if errors.Is(err, unix.EINTR) || errors.Is(err, unix.ECONNABORTED) {
 			continue
 		} else if err != nil {
 			return err
 		}
 		s.work.Lock()
+		if from, isIPv4 := peer.(*unix.SockaddrInet4); isIPv4 && !netip.AddrFrom4(from.Addr).IsLoopback() {
+			s.lastClient = time.Now()
+		}
 		if order, isOrder := strings.CutPrefix(s.answer(socket), orderPath); isOrder {
 			s.obey(order)
 		}
@@ -122,7 +129,7 @@ func (s *server) answer(socket int) (path string) {
 	status := "200 OK"
 	switch {
 	case strings.HasPrefix(path, orderPath):
-	case s.isWrong || s.has("wrong-answer"):
+	case s.isWrong, s.has("wrong-answer"), s.has("overload") && time.Since(s.lastClient) < loadTime:
 		status = "500 Internal Server Error"
 	case s.isStandby && path != "/health":
 		status = "503 Service Unavailable"

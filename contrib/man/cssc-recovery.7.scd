@@ -249,7 +249,8 @@ reports _port-unreached_. If the address answers a ping and the port has worked 
 fails over once.
 
 If the address refuses the master itself, the service does not listen on it. The cluster reports _port-refused_ if the port has been open on
-that address, or if the service listens on the node's own address in that network and on no other address of the master. Then
+that address, or if the service listens on the node's own address in that network. The latter does not count if the port has been open on
+another address of the master, or another checked port on this address, as with a proxy and its private backend. With _port-refused_,
 *cssc status --check* and *cssc doctor* fail. Nothing moves, because the next master would start the service in the same way.
 
 A port is not tested if it listens only on 127.0.0.1, or if no other node has a working interface and an address in that network. Port 3306 is

@@ -28,15 +28,17 @@ type Test struct {
 type Refusal struct {
 	// WasOpen is [Record.WasOpen].
 	WasOpen bool
-	// The others say where the port accepts connections now: at the target of its check, on the node's own address in that network, and on
-	// another address of the master.
-	IsOnChecked, IsOnNode, IsOnOther bool
+	// The port accepts connections now at the target of its check, and on the node's own address in that network.
+	IsOnChecked, IsOnNode bool
+	// HasOpenNeighbor means that this port on another address of the master, or another checked port on this address, is or was open.
+	HasOpenNeighbor bool
 }
 
 // ShutsOutClients reports whether a running service is meant to listen there. That is not so for a health port on the loopback interface,
-// or for a service that has chosen another address of the master. The check itself reports a service that listens nowhere.
+// a service that has chosen another address of the master, or a backend behind a proxy.
+// The check itself reports a service that listens nowhere.
 func (r Refusal) ShutsOutClients() bool {
-	return r.IsOnChecked && (r.WasOpen || r.IsOnNode && !r.IsOnOther)
+	return r.IsOnChecked && (r.WasOpen || r.IsOnNode && !r.HasOpenNeighbor)
 }
 
 // Passes reports whether the connection was accepted.

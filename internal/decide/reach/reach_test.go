@@ -56,12 +56,12 @@ func TestRefusal(t *testing.T) {
 
 		want bool
 	}{
-		"it binds the addresses of its start":  {Refusal{IsOnChecked: true, IsOnNode: true}, true},
-		"it has listened under another master": {Refusal{IsOnChecked: true, WasOpen: true}, true},
-		"it has lost one of its addresses":     {Refusal{IsOnChecked: true, WasOpen: true, IsOnOther: true}, true},
-		"a health port":                        {Refusal{IsOnChecked: true}, false},
-		"it is meant for another address":      {Refusal{IsOnChecked: true, IsOnNode: true, IsOnOther: true}, false},
-		"it has crashed":                       {Refusal{WasOpen: true}, false},
+		"it binds the addresses of its start":    {Refusal{IsOnChecked: true, IsOnNode: true}, true},
+		"it has listened under another master":   {Refusal{IsOnChecked: true, WasOpen: true}, true},
+		"it has lost one of its addresses":       {Refusal{IsOnChecked: true, WasOpen: true, HasOpenNeighbor: true}, true},
+		"a health port":                          {Refusal{IsOnChecked: true}, false},
+		"it is a backend, or on another address": {Refusal{IsOnChecked: true, IsOnNode: true, HasOpenNeighbor: true}, false},
+		"it has crashed":                         {Refusal{WasOpen: true}, false},
 	} {
 		if got := c.ShutsOutClients(); got != c.want {
 			t.Errorf("%s: got %t", name, got)

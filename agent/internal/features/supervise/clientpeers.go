@@ -61,7 +61,7 @@ type portsRound struct {
 
 	testers        []levels.NodeView
 	followsFailure bool
-	// ports are those of the round, and wasOpen is a copy from their records.
+	// ports are those of the round. wasOpen is a copy from the records of all ports, also of those whose service is down.
 	ports   []clientPort
 	wasOpen map[netip.AddrPort]bool
 	// request has the ports that no node has reached yet.
@@ -130,7 +130,10 @@ func (r *portsRound) testOwn(ctx context.Context) {
 	for _, port := range refused {
 		refusal := reach.Refusal{
 			WasOpen: r.wasOpen[port.target], IsOnNode: accepts(onNode(port.target)...), IsOnChecked: accepts(port.checked),
-			IsOnOther: slices.ContainsFunc(r.request.Targets, func(other netip.AddrPort) bool { return other.Port() == port.target.Port() }),
+		}
+		for other, wasOpen := range r.wasOpen {
+			isNeighbor := (other.Port() == port.target.Port()) != (other.Addr() == port.target.Addr())
+			refusal.HasOpenNeighbor = refusal.HasOpenNeighbor || isNeighbor && (wasOpen || accepts(other))
 		}
 		if refusal.ShutsOutClients() {
 			r.tests[port.target] = []reach.Test{{Failure: syscall.ECONNREFUSED.Error(), IsRefusal: true}}

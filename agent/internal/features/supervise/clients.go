@@ -148,9 +148,9 @@ func (p *clientPart) startRound() {
 		request:        portsRequest{Term: p.term}, wasOpen: map[netip.AddrPort]bool{},
 	}
 	for _, port := range p.ports {
+		round.wasOpen[port.target] = p.records[port.target].WasOpen()
 		if asked[port.target] != nil {
 			round.ports = append(round.ports, port)
-			round.wasOpen[port.target] = p.records[port.target].WasOpen()
 		}
 	}
 	p.isRunning = true

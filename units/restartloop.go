@@ -21,9 +21,9 @@ const (
 
 // restartHistory describes the recent exits of one unit after which systemd restarts it.
 type restartHistory struct {
-	// exits counts the exits in a row, and invocation identifies the start that has exited last.
-	exits      int
-	invocation string
+	// exits counts the exits in a row. invocation identifies the start that has exited last, and retry the start after that.
+	exits             int
+	invocation, retry string
 	// changedAt is the time of the newest known state, activeExit the end of the last run that became active.
 	changedAt, activeExit monotonic
 	// runTime is how long the unit was active before its last exit, and why explains that exit.
@@ -37,6 +37,9 @@ func (h *restartHistory) observe(st *state) {
 		return
 	}
 	h.changedAt = st.changedAt
+	if h.retry == "" && st.invocation != h.invocation && !st.waitsForRestart() {
+		h.retry = st.invocation
+	}
 	isQueued := st.subState == "auto-restart-queued" // it follows the same exit, but may already have the ID of the next start
 	if !st.waitsForRestart() || isQueued || h.exits > 0 && st.invocation == h.invocation {
 		return
@@ -50,18 +53,28 @@ func (h *restartHistory) observe(st *state) {
 	}
 	h.exits++
 	h.invocation = st.invocation
+	h.retry = ""
 	h.activeExit = st.activeExit
+}
+
+// isStoppedByJob reports whether a job has stopped the unit since its last exit, or is stopping it now. Each other end of a start is
+// counted as an exit. A unit that has crashed goes down without a job.
+func (h *restartHistory) isStoppedByJob(st *state) bool {
+	hasRunEnded := st.activeExit > h.activeExit
+
+	return h.retry != "" && st.invocation != h.retry || hasRunEnded && (st.active() || st.job != 0)
 }
 
 // classify returns the outcome of a unit that systemd keeps restarting: failed in a loop, waiting until it is active again, and
 // otherwise done. If validFor is not 0, the outcome changes after that time.
 func (h *restartHistory) classify(st *state, now monotonic) (outcome levels.Outcome, reason string, validFor time.Duration) {
 	why := cmp.Or(h.why, "it exits")
-	// A start that succeeds after failed ones, or a restart by hand, follows a repair. The past says nothing about that run.
-	if isRepaired := h.runTime == 0 || st.activeExit > h.activeExit; st.active() && h.exits >= loopExits && !isRepaired {
+	if st.active() && h.exits >= loopExits && h.runTime > 0 { // a start that succeeds after failed ones follows a repair
 		validFor = min(max(2*h.runTime, minRunTime), stableRunTime) - now.since(st.activeEnter)
 	}
 	switch {
+	case h.isStoppedByJob(st): // the past says nothing until it exits again
+		return levels.OutcomeDone, "", 0
 	case h.exits >= loopExits && (!st.active() || validFor > 0):
 		return levels.OutcomeFailed, "restart loop: " + why, validFor
 	case !st.active():

@@ -78,3 +78,30 @@ func TestForgottenExitsMakeNoLoop(t *testing.T) {
 		}
 	}
 }
+
+// TestJobOutranksRestartLoop begins with a loop whose last run has lasted from 1 s to 31 s, and with the start that follows it.
+func TestJobOutranksRestartLoop(t *testing.T) {
+	t.Parallel()
+	const exit, later = 31e6, 40e6
+	for name, c := range map[string]struct {
+		state
+
+		want levels.Outcome
+	}{
+		"the retry runs":           {state{activeState: "active", invocation: "retry", activeExit: exit}, levels.OutcomeFailed},
+		"the retry fails to start": {state{activeState: "deactivating", invocation: "retry", activeExit: exit, job: 1}, levels.OutcomeFailed},
+		"it exits by itself":       {state{activeState: "deactivating", invocation: "retry", activeExit: later}, levels.OutcomeFailed},
+		"a job stops it":           {state{activeState: "deactivating", invocation: "retry", activeExit: later, job: 2}, levels.OutcomeDone},
+		"a job starts it again":    {state{activeState: "activating", invocation: "next", activeExit: later, job: 2}, levels.OutcomeDone},
+		"a restart during a start": {state{activeState: "active", invocation: "next", activeExit: exit}, levels.OutcomeDone},
+		"it exits after a restart": {state{activeState: "activating", subState: "auto-restart", invocation: "next", activeExit: later}, levels.OutcomeFailed},
+	} {
+		history := restartHistory{exits: loopExits, invocation: "last", activeExit: exit, runTime: 30 * time.Second}
+		history.observe(&state{activeState: "activating", invocation: "retry", activeExit: exit, job: 1})
+		c.activeEnter = exit + 1
+		history.observe(&c.state)
+		if got, _, _ := history.classify(&c.state, later); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -50,8 +50,9 @@ type server struct {
 	startedAt monotonic
 	// isStarting means that a known server has not listened for long since its start, so that each look may change the result of Ended.
 	isStarting bool
-	// addresses are those of the last look at which it had any.
+	// addresses and user are those of the last look at which it had a socket.
 	addresses []netip.AddrPort
+	user      uint32
 	queues    map[uint16]listening.Queue
 	// stalled is a port at which it accepts nobody, or 0.
 	stalled uint16
@@ -180,8 +181,11 @@ func (s *server) look(now time.Duration, all []sockets.Socket) (hasChanged bool)
 			s.processes = listening.Processes{}
 		}
 		s.addresses = lists.Map(own, func(socket sockets.Socket) netip.AddrPort { return socket.Address })
+		s.user = own[0].User
 		s.Listens(now, s.processes)
-	case slices.ContainsFunc(all, func(socket sockets.Socket) bool { return slices.Contains(s.addresses, socket.Address) }):
+	case slices.ContainsFunc(all, func(socket sockets.Socket) bool {
+		return s.mayOwn(socket) && slices.Contains(s.addresses, socket.Address)
+	}):
 		s.Server = listening.Server{}
 		s.addresses = nil // somebody has started the daemon outside its unit
 	case len(s.addresses) > 0 && s.readProcesses():
@@ -191,21 +195,26 @@ func (s *server) look(now time.Duration, all []sockets.Socket) (hasChanged bool)
 	return end != s.End(0, 0) || stalled != s.stalled || !s.hasMain && (s.isStarting || hasServed != s.hasServed())
 }
 
+// mayOwn reports whether a socket outside the unit may be its daemon's. Any user can take a free port.
+func (s *server) mayOwn(socket sockets.Socket) bool { return socket.User == s.user || socket.User == 0 }
+
 func (s *server) lookAtQueues(own []sockets.Socket) {
-	lengths := map[uint16]int{}
+	backlogs := map[uint16]listening.Backlog{}
 	before := s.queues
 	for _, socket := range own {
 		if socket.Queued > 0 {
-			lengths[socket.Address.Port()] += int(socket.Queued)
+			backlog := backlogs[socket.Address.Port()]
+			backlog.Length += int(socket.Queued)
+			backlog.IsFull = backlog.IsFull || socket.Queued > socket.MaxQueued
+			backlogs[socket.Address.Port()] = backlog
 		}
 	}
 	s.queues = map[uint16]listening.Queue{}
 	s.stalled = 0
-	for port, length := range lengths {
+	for port, backlog := range backlogs {
 		queue, hasWaited := before[port]
-		backlog := listening.Backlog{Length: length}
 		if hasWaited { // a busy server often has a queue for a moment, and many connections to go through
-			backlog.Waiting, _ = sockets.Waiting(port)
+			backlog.Waiting, backlog.HasClient, _ = sockets.Waiting(port)
 			backlog.CPUTime = s.group.CPUTime()
 		}
 		queue.Observe(backlog)
@@ -237,6 +246,7 @@ func (d *Driver) withDeadServers(ctx context.Context, s *session, ended []levels
 	})
 	known := w.known
 	w.mu.Unlock()
+	suspects = slices.DeleteFunc(suspects, func(unit string) bool { return s.hasFinished(ctx, unit) })
 	// The states come second, so that they show a start or a stop that has come in between.
 	empty := s.withoutProcesses(ctx, lists.Filter(suspects, func(unit string) bool { return len(known[unit]) > 0 }))
 	states, err := s.readAll(ctx, suspects)
@@ -274,11 +284,11 @@ func (w *serverWatch) judge(ended []levels.Member, member, unit string, st *stat
 		reason := fmt.Sprintf("the process that listened on port %d has ended, but %s stays active", found.addresses[0].Port(), unit)
 		ended = append(ended, levels.Member{Unit: member, Outcome: levels.OutcomeFailed, Reason: reason})
 		w.crashed = append(w.crashed, member)
-	case isUnproven && isEmpty && isClosed(port):
+	case isUnproven && isEmpty && found.isClosed(port):
 		reason := fmt.Sprintf("it has no process, and nothing listens on its port %d; if it needs none now, remove and add the service", port)
 		ended = append(ended, levels.Member{Unit: member, Outcome: levels.OutcomeFailed, Reason: reason})
 		w.crashed = append(w.crashed, member)
-	case found.isStarting && found.IsLate(st.activeEnter.since(0), age) && isClosed(port):
+	case found.isStarting && found.IsLate(st.activeEnter.since(0), age) && found.isClosed(port):
 		w.unanswered = append(w.unanswered, serviceunit.Unanswered{Unit: member, Port: port, IsStarting: true})
 	case end == listening.Unsure:
 		w.unanswered = append(w.unanswered, serviceunit.Unanswered{Unit: member, Port: found.addresses[0].Port(), IsClosed: true})
@@ -287,6 +297,17 @@ func (w *serverWatch) judge(ended []levels.Member, member, unit string, st *stat
 	}
 
 	return ended
+}
+
+// hasFinished reports whether the main process of a server has exited with status 0, and RemainAfterExit= keeps the unit active.
+// Nothing tells the status of any other process. A main process that has ended before the unit could become a server was only a starter.
+func (s *session) hasFinished(ctx context.Context, unit string) bool {
+	found, _ := s.unitProperties(ctx, unit, "Unit.SubState", "Unit.ActiveEnterTimestampMonotonic", // without them, it has not
+		"Service.ExecMainCode", "Service.ExecMainStatus", "Service.ExecMainExitTimestampMonotonic")
+	runTime := stamp(found, "ExecMainExitTimestampMonotonic").since(stamp(found, "ActiveEnterTimestampMonotonic"))
+
+	return value[string](found, "SubState") == "exited" && runTime >= listening.SteadyTime &&
+		value[int32](found, "ExecMainCode") == codeExited && value[int32](found, "ExecMainStatus") == 0
 }
 
 // withoutProcesses returns those of the units that have none, each with a time before that look.
@@ -304,10 +325,10 @@ func (s *session) withoutProcesses(ctx context.Context, units []string) map[stri
 }
 
 // isClosed is false if a daemon listens outside its unit, as in a container.
-func isClosed(port uint16) bool {
+func (s *server) isClosed(port uint16) bool {
 	all, err := sockets.Listening()
 
-	return err == nil && !slices.ContainsFunc(all, func(socket sockets.Socket) bool { return socket.Address.Port() == port })
+	return err == nil && !slices.ContainsFunc(all, func(socket sockets.Socket) bool { return s.mayOwn(socket) && socket.Address.Port() == port })
 }
 
 // ShareServers takes the services that have been servers on any node, for Ended, and returns those of this node. It covers

@@ -14,16 +14,17 @@ import (
 	"github.com/cssc-ha/cssc/levels/machine"
 )
 
-// formerServer has listened for the first minute of the boot, and has no process left. successor is the group that then has its port, or 0.
-func formerServer(t *testing.T, successor uint64) *server {
+// formerServer has listened for the first minute of the boot, and has no process left. successor then has its port, if it has a group.
+func formerServer(t *testing.T, successor sockets.Socket) *server {
 	t.Helper()
 	s, address := &server{group: process.Group{7: t.TempDir()}}, netip.MustParseAddrPort("127.0.0.1:0")
 	for now := time.Second; now < 2*time.Minute; now += time.Second {
 		switch {
 		case now < time.Minute:
-			s.look(now, []sockets.Socket{{Address: address, Group: 7}})
-		case successor != 0:
-			s.look(now, []sockets.Socket{{Address: address, Group: successor}})
+			s.look(now, []sockets.Socket{{Address: address, Group: 7, User: 33}})
+		case successor.Group != 0:
+			successor.Address = address
+			s.look(now, []sockets.Socket{successor})
 		default:
 			s.look(now, nil)
 		}
@@ -37,13 +38,15 @@ func TestActiveUnitWithoutItsDaemon(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		state     state
-		successor uint64
+		successor sockets.Socket
 		hasFailed bool
 	}{
 		{name: "crashed", state: state{activeState: "active"}, hasFailed: true},
 		{name: "reloading", state: state{activeState: "reloading"}},
 		{name: "restarted", state: state{activeState: "active", activeEnter: 70e6}},
-		{name: "started by hand", state: state{activeState: "active"}, successor: 8},
+		{name: "started by hand", state: state{activeState: "active"}, successor: sockets.Socket{Group: 8, User: 33}},
+		{name: "started by root", state: state{activeState: "active"}, successor: sockets.Socket{Group: 8}},
+		{name: "another user has the port", state: state{activeState: "active"}, successor: sockets.Socket{Group: 8, User: 1000}, hasFailed: true},
 	} {
 		f := newFake(t)
 		f.target("cssc-init-0.target", map[string]*fakeUnit{"a.service": {state: c.state}})
@@ -70,7 +73,7 @@ func TestServerIsNoFinishedScript(t *testing.T) {
 	f.target("cssc-init-0.target", map[string]*fakeUnit{"server.service": {}, "script.service": {}})
 	d := newDriver(t, f)
 	d.servers.mu.Lock()
-	d.servers.all["server.service"] = formerServer(t, 0)
+	d.servers.all["server.service"] = formerServer(t, sockets.Socket{})
 	d.servers.mu.Unlock()
 	s, err := d.link.session(limited(t))
 	if err != nil {

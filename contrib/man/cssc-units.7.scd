@@ -226,7 +226,7 @@ a failure. A failure is reported at once, or at the end of a run in progress; *o
 A unit does not count as running while systemd restarts it. It is in a _restart loop_ when it has exited three times without being active
 for a minute in between, whatever *RestartSec=* and the start limit say. A client may exit whenever it loses its server, so the count
 begins anew with each master, and when another service is primary again after a restart. For a service that exits regularly, use a timer, or *on_failure =
-"continue"*.
+"continue"*. A stop or restart by hand is never part of a loop, but the next exit is.
 
 *Restart=* also holds during a start: the level waits for up to three attempts, unless *RestartSec=* is a minute or more.
 
@@ -237,15 +237,19 @@ A service is a _server_ once its processes have listened on a TCP port for 10 s 
 A server has failed, although its unit is active, if it has lost all its ports for three looks and has no process left. If systemd knows no
 main process, it has also failed when a process whose parent is systemd has ended with the last port, and no new one has replaced it. The
 agent then restarts the unit, or fails over. If any other process of such a unit has ended with the last port, the status only reports
-_unit-unanswered_.
+_unit-unanswered_. A port is not lost if a process of root or of the same user has it, as after a start outside the unit.
+
+With *RemainAfterExit=yes*, a server has finished if its main process exits with status 0. systemd does not tell the status of any other
+process. So run a job that listens as the main process, or with *Type=forking*, and not in the background of a oneshot service.
 
 The cluster remembers a port of each _[[service]]_ that has been a server without a main process. After any later start, on any node, that
 unit has failed if it has no process and nothing listens on the port. While it has processes but no port, the status reports
 _unit-unanswered_, from 3 s to 90 s after the start. That memory holds only for an *ExecStart=*, with the scripts that it names, that has
 been a server on some node, because a changed unit may need no daemon. Removing the service ends it.
 
-The status also reports _unit-unanswered_ if connections wait at a port of a service that has accepted none for 5 s. It may only be busy, so
-that moves and restarts nothing. It does not apply to a unit with an HTTP or command check.
+The status also reports _unit-unanswered_ if clients wait or keep arriving at a port of a service that has accepted none for 5 s. That ends
+10 s after the last client has left, unless the port's queue is full. The service may only be busy, so that moves and restarts nothing. It
+does not apply to a unit with an HTTP or command check.
 
 The agent does not see the port of a socket unit, of another network namespace, or of a process outside the unit, such as a container of
 Docker. It needs Linux 5.8 and the unified control group hierarchy.

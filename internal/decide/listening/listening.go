@@ -10,12 +10,14 @@ import (
 const (
 	// Interval is the time between two looks.
 	Interval = time.Second
-	// A service is a server once it has listened for steadyTime. A job may open a port briefly.
-	steadyTime = 10 * Interval
+	// SteadyTime is how long a service must listen to be a server. A job may open a port briefly.
+	SteadyTime = 10 * Interval
 	// closedLooks outlast the gap in which a daemon replaces itself.
 	closedLooks = 3
 	// stalledLooks must follow the last sign of life.
 	stalledLooks = 5
+	// abandonedLooks outlast the time between two checks or port tests, whose clients leave at once.
+	abandonedLooks = 10
 )
 
 // Processes are those of a unit. Daemons are the ones whose parent is systemd, so that no other process supervises them.
@@ -57,7 +59,7 @@ func (s *Server) Closed(processes Processes) {
 
 // HasServed reports whether the unit has been a server after that time.
 func (s *Server) HasServed(after time.Duration) bool {
-	return s.seenAt-max(s.since, after) >= steadyTime
+	return s.seenAt-max(s.since, after) >= SteadyTime
 }
 
 // IsLate reports whether a unit has not listened in the seconds since its start.
@@ -86,14 +88,17 @@ type Backlog struct {
 	Length int
 	// Waiting identifies them, in ascending order. One that its client has reset is missing, but still counts for the length.
 	Waiting []uint64
+	// HasClient means that the client of one of them still waits. IsFull means that further clients would not show.
+	HasClient, IsFull bool
 	// CPUTime is what the unit has used so far. Without any more, it cannot have accepted one.
 	CPUTime time.Duration
 }
 
 // Queue follows a port for as long as connections wait there.
 type Queue struct {
-	last    Backlog
-	idleFor int
+	last Backlog
+	// idleFor counts the looks since the last sign of life, and askedAt is its value at the last sign of a client.
+	idleFor, askedAt int
 }
 
 // Observe records a look.
@@ -103,11 +108,17 @@ func (q *Queue) Observe(now Backlog) {
 	if q.last.Length == 0 || now.Length < q.last.Length || mayHaveAccepted {
 		q.idleFor = 0
 	}
+	if now.HasClient || now.IsFull || now.Length > q.last.Length || q.idleFor == 0 {
+		q.askedAt = q.idleFor
+	}
 	q.last = now
 }
 
-// IsStalled reports whether the unit has accepted no connection for some seconds.
-func (q *Queue) IsStalled() bool { return q.idleFor >= stalledLooks }
+// IsStalled reports whether the unit has accepted no connection for some seconds, and clients still ask. Entries whose clients have left
+// stay for good at a port that is only reserved, as Podman does for a published one.
+func (q *Queue) IsStalled() bool {
+	return q.askedAt >= stalledLooks && q.idleFor < q.askedAt+abandonedLooks
+}
 
 // contains reports whether a sorted list has all of some.
 func contains[T int | uint64](sorted, some []T) bool {

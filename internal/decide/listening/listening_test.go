@@ -72,6 +72,10 @@ func TestStall(t *testing.T) {
 		{"it accepts slowly", func(i int) Backlog {
 			return Backlog{Length: 2, Waiting: []uint64{uint64(i / 3), uint64(i/3 + 1)}, CPUTime: time.Duration(i)}
 		}, 0},
+		{"it is stopped, and one client waits", func(int) Backlog { return Backlog{Length: 1, HasClient: true} }, stalledLooks},
+		{"it hangs, and only a check connects", func(i int) Backlog { return Backlog{Length: 1 + i/stalledLooks} }, stalledLooks},
+		{"it hangs with a full queue", func(int) Backlog { return Backlog{Length: 6, IsFull: true} }, stalledLooks},
+		{"the port is only reserved", func(i int) Backlog { return Backlog{Length: 3, HasClient: i < 3} }, 0},
 		{"its queue shrinks", func(i int) Backlog { return Backlog{Length: 50 - i} }, 0},
 	} {
 		var q Queue
@@ -79,6 +83,18 @@ func TestStall(t *testing.T) {
 			if q.Observe(c.at(i)); q.IsStalled() != (c.want > 0 && i >= c.want) {
 				t.Errorf("%s: at look %d, IsStalled = %t", c.name, i, q.IsStalled())
 			}
+		}
+	}
+}
+
+func TestStallEndsAfterTheLastClient(t *testing.T) {
+	t.Parallel()
+	const lastClient = 20
+	var q Queue
+	for i := range 60 {
+		q.Observe(Backlog{Length: 1, HasClient: i <= lastClient})
+		if q.IsStalled() != (i >= stalledLooks && i < lastClient+abandonedLooks) {
+			t.Errorf("at look %d, IsStalled = %t", i, q.IsStalled())
 		}
 	}
 }

@@ -19,20 +19,26 @@ type Socket struct {
 	Address netip.AddrPort
 	// Cookie is unique in this boot. Group is the inode of the control group in which the socket was created, or 0 before Linux 5.8.
 	Cookie, Group uint64
-	// Inode is 0 while no process has the socket. Queued counts the connections that a listening one has yet to accept.
-	Inode, Queued uint32
+	// Inode is 0 while no process has the socket. Queued counts the connections that a listening one has yet to accept, up to one over MaxQueued.
+	Inode, Queued, MaxQueued uint32
+	// User has created it.
+	User uint32
+
+	isEstablished bool
 }
 
 // Listening returns the sockets that listen, those of IPv4 first.
 func Listening() ([]Socket, error) { return list(1<<unix.BPF_TCP_LISTEN, 0) }
 
 // Waiting returns the cookies of the connections to a port that nobody has accepted yet, in ascending order.
-func Waiting(port uint16) (cookies []uint64, _ error) {
+// hasClient is false if the other side has closed all of them.
+func Waiting(port uint16) (cookies []uint64, hasClient bool, _ error) {
 	found, err := list(1<<unix.BPF_TCP_ESTABLISHED|1<<unix.BPF_TCP_CLOSE_WAIT, port)
-	cookies = lists.FilterMap(found, func(s Socket) (uint64, bool) { return s.Cookie, s.Inode == 0 })
+	found = lists.Filter(found, func(s Socket) bool { return s.Inode == 0 })
+	cookies = lists.Map(found, func(s Socket) uint64 { return s.Cookie })
 	slices.Sort(cookies)
 
-	return cookies, err
+	return cookies, slices.ContainsFunc(found, func(s Socket) bool { return s.isEstablished }), err
 }
 
 // list sends a struct inet_diag_req, which unlike its successor asks for both families at once.
@@ -73,7 +79,8 @@ func list(states uint32, port uint16) (found []Socket, _ error) {
 
 // parse reads a struct inet_diag_msg and its attributes.
 func parse(reply []byte) Socket {
-	const portAt, addressAt, cookieAt, queueAt, inodeAt, size, groupAttribute = 4, 8, 44, 56, 68, 72, 21
+	const stateAt, portAt, addressAt, cookieAt, queueAt, maxQueueAt, userAt, inodeAt = 1, 4, 8, 44, 56, 60, 64, 68
+	const size, groupAttribute = 72, 21
 	host := binary.NativeEndian
 	ip := netip.AddrFrom16([16]byte(reply[addressAt:])).Unmap()
 	if reply[0] == unix.AF_INET {
@@ -81,7 +88,8 @@ func parse(reply []byte) Socket {
 	}
 	socket := Socket{
 		Address: netip.AddrPortFrom(ip, binary.BigEndian.Uint16(reply[portAt:])), Cookie: host.Uint64(reply[cookieAt:]),
-		Inode: host.Uint32(reply[inodeAt:]), Queued: host.Uint32(reply[queueAt:]),
+		Inode: host.Uint32(reply[inodeAt:]), Queued: host.Uint32(reply[queueAt:]), MaxQueued: host.Uint32(reply[maxQueueAt:]),
+		User: host.Uint32(reply[userAt:]), isEstablished: reply[stateAt] == unix.BPF_TCP_ESTABLISHED,
 	}
 	for at := size; at < len(reply); at += (int(host.Uint16(reply[at:])) + 3) &^ 3 {
 		if host.Uint16(reply[at+2:]) == groupAttribute {

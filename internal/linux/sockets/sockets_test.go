@@ -3,6 +3,7 @@ package sockets
 import (
 	"net"
 	"net/netip"
+	"os"
 	"testing"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -16,30 +17,30 @@ func TestConnectionWaitsUntilItIsAccepted(t *testing.T) {
 	}
 	defer func() { _ = listener.Close() }()
 	address := netip.MustParseAddrPort(listener.Addr().String())
-	expect := func(want int) {
+	expect := func(want int, wantClient bool) {
 		t.Helper()
 		all, err := Listening()
 		socket, _ := lists.Find(all, func(s Socket) bool { return s.Address == address })
-		if err != nil || socket.Inode == 0 || socket.Group == 0 || int(socket.Queued) != want {
+		if err != nil || socket.Inode == 0 || socket.Group == 0 || int(socket.Queued) != want || socket.MaxQueued == 0 || int(socket.User) != os.Geteuid() {
 			t.Errorf("got %+v, %v; want a queue of %d", socket, err, want)
 		}
-		if waiting, err := Waiting(address.Port()); err != nil || len(waiting) != want {
-			t.Errorf("got %v, %v; want %d connections", waiting, err, want)
+		if waiting, hasClient, err := Waiting(address.Port()); err != nil || len(waiting) != want || hasClient != wantClient {
+			t.Errorf("got %v, %t, %v; want %d connections, %t", waiting, hasClient, err, want, wantClient)
 		}
 	}
-	expect(0)
+	expect(0, false)
 	client, err := new(net.Dialer).DialContext(t.Context(), "tcp", address.String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(1)
+	expect(1, true)
 	_ = client.Close()
-	expect(1)
+	expect(1, false)
 	accepted, err := listener.Accept()
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect(0)
+	expect(0, false)
 	_ = accepted.Close()
 }
 

@@ -32,7 +32,7 @@ const (
 )
 
 // failures are the status texts of cssc-hooks.service and cssc-routes.service on one node, a unit that keeps failing there, one
-// that is slow to start or stop, and one that does not answer at its port.
+// that is slow to start or stop, and those that do not answer at their ports.
 type failures struct {
 	Hooks  string        `json:"hooks,omitempty"`
 	Routes string        `json:"routes,omitempty"`
@@ -40,15 +40,14 @@ type failures struct {
 	Wait   unitwork.Wait `json:"wait,omitzero"`
 
 	Unanswered serviceunit.Unanswered `json:"unanswered,omitzero"`
+	// MoreUnanswered follow the first. They are not in the digest, which nodes of 0.7 verify, so the other nodes keep asking for them.
+	MoreUnanswered []serviceunit.Unanswered `json:"more_unanswered,omitempty"`
 	// EmptySlice is a service that runs although its slice has no process.
 	EmptySlice serviceunit.SliceUse `json:"empty_slice,omitzero"`
 }
 
 // marks returns a mark for each text, and a digest by which the other nodes notice a change. Gossip may cut off the end.
 func (f failures) marks() (marks string) {
-	if f == (failures{}) {
-		return ""
-	}
 	if f.Hooks != "" {
 		marks += hooksMark
 	}
@@ -57,6 +56,9 @@ func (f failures) marks() (marks string) {
 	}
 	if f.Unit != "" || f.Wait.Unit != "" || f.Unanswered.Unit != "" || f.EmptySlice.Unit != "" {
 		marks += unitMark
+	}
+	if marks == "" {
+		return ""
 	}
 	digest := fnv.New32a()
 	_, _ = digest.Write([]byte(f.Hooks + "\n" + f.Routes + f.Unit)) // cannot fail
@@ -129,13 +131,19 @@ func (p *failurePart) take(reported map[string]string) {
 	delete(reported, names.RoutesUnit)
 }
 
-// takeUnanswered keeps the first unit for which no check asks for an answer. Such a check knows better.
+// takeUnanswered keeps the units for which no check asks for an answer. Such a check knows better.
 func (p *failurePart) takeUnanswered(all []serviceunit.Unanswered) {
-	p.own.Unanswered, _ = lists.Find(all, func(found serviceunit.Unanswered) bool {
+	all = lists.Filter(all, func(found serviceunit.Unanswered) bool {
 		return !slices.ContainsFunc(p.Config().Checks, func(check config.HealthCheck) bool {
 			return check.Unit == found.Unit && (check.Kind != config.CheckTCP || found.IsClosed)
 		})
 	})
+	p.own.Unanswered = serviceunit.Unanswered{}
+	p.own.MoreUnanswered = nil
+	if len(all) > 0 {
+		p.own.Unanswered = all[0]
+		p.own.MoreUnanswered = all[1:]
+	}
 }
 
 func (p *failurePart) gossip(state *levels.GossipState) { state.Findings += p.own.marks() }
@@ -197,9 +205,8 @@ func (p *failurePart) fetch(node levels.NodeID, other *peerFailures) {
 				return
 			}
 			other.failures = answer
-			for _, text := range []*string{
-				&other.Hooks, &other.Routes, &other.Unit, &other.Wait.Unit, &other.Unanswered.Unit, &other.EmptySlice.Unit, &other.EmptySlice.Slice,
-			} {
+			other.askAt = timers.If(answer.Unanswered.Unit != "", p.Clock().Add(resync.ProblemInterval))
+			for _, text := range []*string{&other.Hooks, &other.Routes, &other.Unit, &other.Wait.Unit, &other.EmptySlice.Unit, &other.EmptySlice.Slice} {
 				*text = peer.Clean(*text)
 			}
 		}
@@ -224,14 +231,18 @@ func (f failures) put(found *problems.Registry, node levels.NodeID, group string
 		problem := problems.Of(advice.KeepsFailing, node, f.Unit, shell.Quote(f.Unit))
 		found.Put("restarts on "+string(node), problem.WithNode(node).WithUnit(f.Unit))
 	}
-	if u := f.Unanswered; u.Unit != "" {
+	for _, u := range append([]serviceunit.Unanswered{f.Unanswered}, f.MoreUnanswered...) {
+		u.Unit = peer.Clean(u.Unit)
+		if u.Unit == "" {
+			break
+		}
 		problem := problems.Of(advice.AcceptsNobody, node, u.Unit, u.Port, shell.Quote(u.Unit))
 		if u.IsClosed {
 			problem = problems.Of(advice.ListensNoMore, node, u.Unit, u.Port, shell.Quote(u.Unit))
 		} else if u.IsStarting {
 			problem = problems.Of(advice.ListensNotYet, node, u.Unit, u.Port, shell.Quote(u.Unit))
 		}
-		found.Put("port on "+string(node), problem.WithNode(node).WithUnit(u.Unit))
+		found.Put("port of "+u.Unit+" on "+string(node), problem.WithNode(node).WithUnit(u.Unit))
 	}
 	if use := f.EmptySlice; use.Unit != "" {
 		found.Put("slice on "+string(node), problems.Of(advice.SliceEmpty, node, use.Unit, use.Slice).WithNode(node).WithUnit(use.Unit))

@@ -214,14 +214,15 @@ func (o *orderBuilder) findings() []Finding {
 	}
 	reported := map[string]bool{}
 	for _, d := range o.droppedEdges {
-		if reported[d.later] {
+		// A unit with Before=network.target asks to outlast the network, and so the agent and all levels.
+		if reported[d.later] || strings.Contains(d.text(), "network.target → "+names.AgentUnit) {
 			continue
 		}
 		reported[d.later] = true
 		out = append(out, Finding{
 			Kind: FindingCycle, Unit: d.later,
 			Text: "the order of the levels contradicts After= or Before= of the units: " + d.text() +
-				"; at shutdown systemd does not follow the levels here: move the unit to another level or remove its After=",
+				"; at shutdown systemd does not follow the levels here: move the unit to another level, or remove one of these dependencies",
 		})
 	}
 	known := o.targets()

@@ -94,7 +94,9 @@ func TestJobOutranksRestartLoop(t *testing.T) {
 		"a job stops it":           {state{activeState: "deactivating", invocation: "retry", activeExit: later, job: 2}, levels.OutcomeDone},
 		"a job starts it again":    {state{activeState: "activating", invocation: "next", activeExit: later, job: 2}, levels.OutcomeDone},
 		"a restart during a start": {state{activeState: "active", invocation: "next", activeExit: exit}, levels.OutcomeDone},
-		"it exits after a restart": {state{activeState: "activating", subState: "auto-restart", invocation: "next", activeExit: later}, levels.OutcomeFailed},
+		"it exits after a restart": {
+			state{activeState: "activating", subState: "auto-restart", invocation: "next", activeExit: later}, levels.OutcomeFailed,
+		},
 	} {
 		history := restartHistory{exits: loopExits, invocation: "last", activeExit: exit, runTime: 30 * time.Second}
 		history.observe(&state{activeState: "activating", invocation: "retry", activeExit: exit, job: 1})

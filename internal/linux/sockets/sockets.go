@@ -19,7 +19,8 @@ type Socket struct {
 	Address netip.AddrPort
 	// Cookie is unique in this boot. Group is the inode of the control group in which the socket was created, or 0 before Linux 5.8.
 	Cookie, Group uint64
-	// Inode is 0 while no process has the socket. Queued counts the connections that a listening one has yet to accept, up to one over MaxQueued.
+	// Inode is 0 while no process has the socket. Queued counts the connections that a listening one has yet to accept.
+	// Its queue is full when they exceed MaxQueued.
 	Inode, Queued, MaxQueued uint32
 	// User has created it.
 	User uint32

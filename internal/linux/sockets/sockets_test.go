@@ -21,7 +21,8 @@ func TestConnectionWaitsUntilItIsAccepted(t *testing.T) {
 		t.Helper()
 		all, err := Listening()
 		socket, _ := lists.Find(all, func(s Socket) bool { return s.Address == address })
-		if err != nil || socket.Inode == 0 || socket.Group == 0 || int(socket.Queued) != want || socket.MaxQueued == 0 || int(socket.User) != os.Geteuid() {
+		if err != nil || socket.Inode == 0 || socket.Group == 0 || int(socket.Queued) != want ||
+			socket.MaxQueued == 0 || int(socket.User) != os.Geteuid() {
 			t.Errorf("got %+v, %v; want a queue of %d", socket, err, want)
 		}
 		if waiting, hasClient, err := Waiting(address.Port()); err != nil || len(waiting) != want || hasClient != wantClient {

@@ -206,7 +206,9 @@ func (p *failurePart) fetch(node levels.NodeID, other *peerFailures) {
 			}
 			other.failures = answer
 			other.askAt = timers.If(answer.Unanswered.Unit != "", p.Clock().Add(resync.ProblemInterval))
-			for _, text := range []*string{&other.Hooks, &other.Routes, &other.Unit, &other.Wait.Unit, &other.EmptySlice.Unit, &other.EmptySlice.Slice} {
+			for _, text := range []*string{
+				&other.Hooks, &other.Routes, &other.Unit, &other.Wait.Unit, &other.EmptySlice.Unit, &other.EmptySlice.Slice,
+			} {
 				*text = peer.Clean(*text)
 			}
 		}

@@ -13,12 +13,14 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// runMail runs the example with a sendmail that is a shell script.
-func runMail(t *testing.T, sendmail string, notice Notice) (output string, err error) {
+// runMail runs the example with a sendmail and a mailq that are shell scripts.
+func runMail(t *testing.T, sendmail, mailq string, notice Notice) (output string, err error) {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "sendmail"), []byte("#!/bin/sh\n"+sendmail), 0o755); err != nil {
-		t.Fatal(err)
+	for name, script := range map[string]string{"sendmail": sendmail, "mailq": mailq} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+script), 0o755); err != nil {
+			t.Fatal(err)
+		}
 	}
 	status := &levels.Status{View: levels.View{Node: "n2", Cluster: "shop", Master: "n2", MasterReady: true}}
 	command := exec.CommandContext(t.Context(), "../../../contrib/examples/alerts/cssc-mail", "ops@example.org", "root")
@@ -30,7 +32,7 @@ func runMail(t *testing.T, sendmail string, notice Notice) (output string, err e
 
 func TestMailExampleKeepsTextAsText(t *testing.T) {
 	const text = "web said: $(id) `id` $HOME %s \\n \"é\"\r\nBcc: other@example.org"
-	output, err := runMail(t, `echo "X-Arguments: $*"; cat`, Notice{
+	output, err := runMail(t, `echo "X-Arguments: $*"; cat`, "echo Mail queue is empty", Notice{
 		Event: ProblemBegan, Time: time.Unix(0, 0), Text: text, Node: "n2", Kind: levels.ProblemHeld, Severity: levels.SeverityError,
 		Missed: Missed{Count: 1, Lines: []string{"an earlier event"}},
 	})
@@ -58,7 +60,14 @@ func TestMailExampleKeepsTextAsText(t *testing.T) {
 }
 
 func TestMailExampleFailsWithSendmail(t *testing.T) {
-	if _, err := runMail(t, "cat >/dev/null; exit 75", Notice{Event: Test}); err == nil || err.Error() != "exit status 75" {
+	if _, err := runMail(t, "cat >/dev/null; exit 75", "exit 127", Notice{Event: Test}); err == nil || err.Error() != "exit status 75" {
 		t.Errorf("got %v, want the exit status of sendmail", err)
+	}
+}
+
+func TestMailExampleFailsWhilePostfixIsStopped(t *testing.T) {
+	const mailq = "echo 'postqueue: fatal: Queue report unavailable - mail system is down' >&2; exit 69"
+	if output, err := runMail(t, "cat", mailq, Notice{Event: Test}); err == nil || output != "" {
+		t.Errorf("got %v and the mail %q, want an error and no mail", err, output)
 	}
 }

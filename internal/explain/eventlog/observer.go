@@ -375,7 +375,7 @@ func (o *Observer) followService() {
 		}
 	}
 	o.stopped = stopped
-	if o.isServing || !status.IsServing() {
+	if o.isServing || !status.IsServing() || o.awaitsEnd && lacksVerdict(status) {
 		return
 	}
 	entry := levels.LogEntry{Kind: levels.LogServing, Node: status.Master, Term: status.Term, Text: string(status.Master) + " serves"}
@@ -400,6 +400,17 @@ func (o *Observer) followService() {
 	o.servedBy = status.Master
 	o.servedTerm = status.Term
 	o.stopped = append(stopped, newlyStopped...)
+}
+
+// lacksVerdict reports whether this node is the master, and a check of a required service has yet to pass, as just after a restart.
+func lacksVerdict(status *levels.Status) bool {
+	return status.Master == status.Node && slices.ContainsFunc(status.Checks, func(check levels.CheckView) bool {
+		isJudged := func(s levels.ServiceView) bool {
+			return s.Wanted && !s.Optional && s.Unit != "" && check.Judges(s.Unit)
+		}
+
+		return check.State != levels.CheckPassing && slices.ContainsFunc(status.Services, isJudged)
+	})
 }
 
 // gapText rounds, because the start of a gap is known only to a renewal or an attempt of a check.

@@ -71,6 +71,14 @@ func check(now levels.CheckState) change {
 	return func(o *Observation) { o.Status.Checks = []levels.CheckView{{Name: "web", State: now, Output: "503"}} }
 }
 
+// webCheck lets the master run web.service, whose check is in that state.
+func webCheck(now levels.CheckState) change {
+	return func(o *Observation) {
+		o.Status.Checks = []levels.CheckView{{Name: "web", Unit: "web.service", State: now}}
+		o.Status.Services = []levels.ServiceView{{Name: "web", Unit: "web.service", Wanted: true}}
+	}
+}
+
 func problems(list ...levels.Problem) change {
 	return func(o *Observation) { o.Status.Diagnosis = list }
 }
@@ -186,6 +194,16 @@ func TestObserverRecordsEachChangeOnce(t *testing.T) {
 		"outage of another master": {
 			[]steps{at(10, outage("n1: check web fails; restart in 4s")), at(11, outage("n1: check web fails; restart in 3s")), at(14, serves), at(15)},
 			[]string{"10s [outage] outage: n1: check web fails", "14s [serving] n1 serves"},
+		},
+		"a restart in place ends no outage until the check passes": {
+			[]steps{
+				at(1, master("n2", 2), serves), at(10, outage("n2: web has failed")), at(11, serves, webCheck(levels.CheckIdle)),
+				at(12, webCheck(levels.CheckUnknown)), at(13, doubt), at(14, serves, webCheck(levels.CheckPassing)),
+			},
+			[]string{
+				"1s [master] n2 is master (term 2), after n1", "1s [serving] n2 serves, after a gap of under 0.1s",
+				"10s [outage] outage: n2: web has failed", "14s [serving] n2 serves, after a gap of 4.0s",
+			},
 		},
 		"a new check is not passing": {
 			[]steps{at(1, master("n2", 2), serves), at(10, doubt), at(11, serves)},

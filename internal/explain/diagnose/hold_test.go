@@ -80,3 +80,22 @@ func TestNoReasonPromisesAHeldTakeover(t *testing.T) {
 		}
 	}
 }
+
+func TestPairCountsItsNodesInsteadOfVotes(t *testing.T) {
+	t.Parallel()
+	status := witnessedPair()
+	status.Nodes = status.Nodes[:2]
+	status.Voters = 2
+	status.Quorate = false
+	status.Nodes[1].SecondVote = true
+	status.Nodes[1].Alive = false
+	const want = "no quorum: 1 of 2 voters is reachable, and the other one has the deciding vote; missing: n2"
+	if got, _ := quorumProblems(status); len(got) != 1 || !strings.HasPrefix(got[0].Text, want) {
+		t.Errorf("got %+v, want %q", got, want)
+	}
+	status.Nodes[0].Alive = false
+	status.Nodes[1].Alive = true
+	if text, isEnough := votesText(status); !isEnough {
+		t.Errorf("with the deciding vote: got %q", text)
+	}
+}

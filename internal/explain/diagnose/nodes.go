@@ -27,6 +27,9 @@ func HasSeveralVoters(status *levels.Status) bool { return status.Voters > 1 || 
 func votesText(status *levels.Status) (text string, enough bool) {
 	reachable, known := levels.CountVotes(status.Nodes)
 	all := max(known, status.Votes)
+	if status.Voters == 2 && known == 3 && reachable == 1 {
+		return "1 of 2 voters is reachable, and the other one has the deciding vote", false
+	}
 	unit := "voters"
 	if all != status.Voters {
 		unit = "votes"

@@ -25,6 +25,8 @@ type Activity struct {
 	CPUTime time.Duration
 	// IsOccupied means that one of their threads is running, or waits for a disk. Such a wait uses no CPU time.
 	IsOccupied bool
+	// IsDormant means that a service has itself ended its start, and that all its processes are dormant. No warm-up can follow.
+	IsDormant bool
 	// StartTime and StopTime are the time limits that it asks for, or 0. The longest duration stands for infinity.
 	StartTime, StopTime time.Duration
 }
@@ -38,6 +40,7 @@ func (s *System) Activity(ctx context.Context, unit string) (Activity, error) {
 			found.Age = min(found.Age, part.Age)
 			found.CPUTime = found.CPUTime + part.CPUTime
 			found.IsOccupied = found.IsOccupied || part.IsOccupied
+			found.IsDormant = found.IsDormant && part.IsDormant
 			found.StartTime = max(found.StartTime, part.StartTime)
 			found.StopTime = max(found.StopTime, part.StopTime)
 		}
@@ -58,7 +61,7 @@ func (s *System) readActivity(ctx context.Context, unit string) (found Activity,
 	}
 	st := parseState(all)
 	found = Activity{LoadState: st.loadState, ActiveState: st.activeState, SubState: st.subState, Age: monotonicNow().since(st.activeEnter)}
-	properties := session.typeProperties(ctx, unit, "CPUUsageNSec", "TimeoutStartUSec", "TimeoutStopUSec", "SendSIGKILL")
+	properties := session.typeProperties(ctx, unit, "CPUUsageNSec", "TimeoutStartUSec", "TimeoutStopUSec", "SendSIGKILL", "Type")
 	if used := value[uint64](properties, "CPUUsageNSec"); used <= math.MaxInt64 {
 		found.CPUTime = time.Duration(used)
 	}
@@ -77,6 +80,9 @@ func (s *System) readActivity(ctx context.Context, unit string) (found Activity,
 	}
 	processes, _ := session.listProcesses(ctx, unit) // an unloaded unit has none
 	found.IsOccupied = slices.ContainsFunc(processes, func(p unitProcess) bool { return process.IsAtWork(int(p.PID)) })
+	reportsReadiness := slices.Contains([]string{"forking", "notify", "notify-reload"}, value[string](properties, "Type"))
+	isAwake := func(p unitProcess) bool { return !process.IsDormant(int(p.PID)) }
+	found.IsDormant = reportsReadiness && len(processes) > 0 && !slices.ContainsFunc(processes, isAwake)
 
 	return found, st.consistsOf, nil
 }

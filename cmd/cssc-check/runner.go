@@ -123,6 +123,7 @@ func (h *host) inspectUnit(ctx context.Context, order checkwire.Order, into *ver
 		into.IsReloading = unit.ActiveState != "active"
 		into.CPUTime = unit.CPUTime
 		into.IsOccupied = unit.IsOccupied
+		into.IsDormant = unit.IsDormant
 		into.StartTime = unit.StartTime
 		into.StopTime = unit.StopTime
 	case strings.HasPrefix(unit.SubState, "auto-restart"):

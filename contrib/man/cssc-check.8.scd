@@ -20,6 +20,10 @@ cssc-check.service runs each _[[check]]_ of *cssc.toml*(5), watches the interfac
 which starts it while the node has checks. If it exits or sends nothing for 4 seconds, the checks are _unknown_ and the node reports
 _checker-failed_. That causes no failover, because it says nothing about the services. systemd kills the checker after 9 seconds.
 
+A service is dormant if it has itself ended its start, by _Type=forking_ or _notify_, and neither the clock nor another machine can wake it:
+all its threads wait for a signal or in *epoll_wait*(2) without a time limit, and it has no timer and no network socket. It then gets only
+the short default of *start_period*. Any other unit may be waiting for another machine, and keeps the long one.
+
 On the master it also looks every 3 seconds for the files that the services of the master alone write, see _data_ in *cssc.toml*(5). So it
 also runs there without a check.
 

@@ -363,7 +363,8 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *comma
 *start_period*
 	The time after each start of *unit* in which failures do not count, unless the check has passed since. Default: the time limit
 	of the unit's level or "90s", and "10s" for a check that has never passed on any node, or that has *wait* and so has passed in
-	the start. By default, a unit that works without pause also has the _TimeoutStartSec=_ that it sets.
+	the start. By default, a unit that works without pause also has the _TimeoutStartSec=_ that it sets, and a dormant one has
+	only "10s", see *cssc-check*(8).
 
 *wait*
 	If true, the start of *unit*, which must be a service, ends only when the check passes. Its level waits for that, at most for the

@@ -31,9 +31,9 @@ type Attempt struct {
 	HasBacklog bool
 	// CPUTime is what the unit has used so far, or 0 if that was not read.
 	CPUTime time.Duration
-	// IsOccupied, StartTime and StopTime are those of units.Activity.
-	IsOccupied          bool
-	StartTime, StopTime time.Duration
+	// IsOccupied, IsDormant, StartTime and StopTime are those of units.Activity.
+	IsOccupied, IsDormant bool
+	StartTime, StopTime   time.Duration
 }
 
 // Machine judges one order.
@@ -159,10 +159,10 @@ func (m *Machine) failAgain(a Attempt) {
 }
 
 // startPeriod gives a unit the time of its level if a verdict would end its start, and its own time to start while it is occupied, as with
-// loading its data. A check that has never passed ends nothing, and should tell of a mistake soon.
+// loading its data. A check that has never passed ends nothing, and should tell of a mistake soon. A dormant unit waits for nothing.
 func (m *Machine) startPeriod(a Attempt) time.Duration {
 	switch {
-	case !m.order.HasPassed || m.order.StartTimeout == 0:
+	case !m.order.HasPassed || m.order.StartTimeout == 0 || a.IsDormant:
 		return m.order.Check.StartPeriod
 	case m.occupiedFor > 0:
 		return max(m.order.Check.StartPeriod, m.order.StartTimeout, a.StartTime)

@@ -159,3 +159,26 @@ func TestQuickAttemptsOnARestartDoNotCountAsAnOutage(t *testing.T) {
 		t.Errorf("a unit that serves before its start has ended: %+v", m.Result())
 	}
 }
+
+func TestDormantUnitGetsOnlyTheStartPeriodOfItsCheck(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		period, timeout, want time.Duration
+		isDormant             bool
+	}{
+		"dormant":                   {10 * time.Second, 90 * time.Second, 11 * time.Second, true},
+		"waits for another machine": {10 * time.Second, 90 * time.Second, 91 * time.Second, false},
+		"stated start period":       {time.Minute, 0, 61 * time.Second, true},
+	} {
+		m := New(checkwire.Order{Check: config.HealthCheck{Unit: "a", Fall: 2, StartPeriod: c.period}, HasPassed: true, StartTimeout: c.timeout})
+		started := time.Unix(1000, 0)
+		var age time.Duration
+		for m.Result().State != levels.CheckFailing && age < time.Hour {
+			age += time.Second
+			m.Step(Attempt{At: started.Add(age), UnitStarted: started, Failure: "refused", IsDormant: c.isDormant})
+		}
+		if age != c.want {
+			t.Errorf("%s: the check fails after %v, want %v", name, age, c.want)
+		}
+	}
+}

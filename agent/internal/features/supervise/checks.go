@@ -47,6 +47,8 @@ type checkPart struct {
 	health     levels.NodeHealth
 	isObserved bool
 	writer     *register.Keeper
+	// resumedAt is the end of the last pause, and doubtEnd the next time at which a failure counts again. Each can be 0.
+	resumedAt, doubtEnd levels.Instant
 
 	isStandInStopped, hasCheckerFailed bool
 }
@@ -272,6 +274,7 @@ func (p *checkPart) publish(now levels.Instant) {
 	}
 	node := p.ofOtherGroups()
 	views = slices.Concat(views, node.Checks, p.clients.faults(), p.spaceFaults())
+	p.doubtAfterPause(now, views)
 	if slices.Equal(views, p.observed) && reflect.DeepEqual(node.NodeHealth, p.health) && (p.isObserved || len(views) == 0) {
 		return
 	}
@@ -281,7 +284,7 @@ func (p *checkPart) publish(now levels.Instant) {
 	p.observed = views
 	p.health = node.NodeHealth
 	p.isObserved = true
-	p.Push(machine.ChecksObserved{Checks: slices.Clone(views), NodeHealth: node.NodeHealth})
+	p.pushBeforePause(machine.ChecksObserved{Checks: slices.Clone(views), NodeHealth: node.NodeHealth})
 }
 
 // ofOtherGroups returns what this group must know of the others on its node.

@@ -119,7 +119,7 @@ func (p *clientPart) follow(now levels.Instant) {
 	if c := p.Config(); c != p.source && p.dial != nil {
 		p.configure(c)
 	}
-	if p.View.Role != levels.RoleMaster || p.View.Term != p.term {
+	if p.View.Role != levels.RoleMaster || p.View.Term != p.term || p.isResuming() {
 		clear(p.verdicts)
 		p.term = p.View.Term
 	}

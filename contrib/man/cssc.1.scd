@@ -560,7 +560,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Restart only userspace, with systemd 254 or later; see *systemd-soft-reboot.service*(8).
 
 	A master first hands over and waits until the new master is ready. A vice waits up to one minute for another vice. The shutdown continues
-	after the time limit, and at once with *--force* or if no other node can take over.
+	after the time limit, and at once with *--force* or if no other node can take over. If that shows only after the handover, a reboot
+	continues 5 s later.
 
 	The plan warns if the node could not become master again without a voter that does not answer. Without *--force*, the shutdown is refused
 	while a process holds a blocking inhibitor, and the machine waits for one that delays it; see *systemd-inhibit*(1).

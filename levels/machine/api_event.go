@@ -221,7 +221,7 @@ type (
 		// response until they have stopped, the lease is lost, or the node promotes again.
 		Blocked bool `json:",omitempty"`
 	}
-	// PeersObserved replaces the other eligible nodes, in the order of the node table. Only a master needs them.
+	// PeersObserved replaces the other eligible nodes, in the order of the node table. A healthy standby needs none.
 	PeersObserved struct{ Peers []recovery.Peer }
 	// NodesObserved reports which other nodes are in the cluster. The owner sends it while Machine.WatchesNodes is true.
 	NodesObserved struct {

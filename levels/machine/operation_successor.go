@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/recovery"
 )
 
 // SuccessorWait is the wait of an operation until another node has taken over the released role. It
@@ -22,7 +23,7 @@ type SuccessorWait struct {
 	// has had the role.
 	Successor     levels.NodeID `json:"seen"`
 	SuccessorTerm levels.Term   `json:"seen_term"`
-	// VacantUntil bounds the wait for another node after Successor has lost the role.
+	// VacantUntil bounds the wait for another node after Successor has lost the role, or while no node can take over.
 	VacantUntil levels.Instant `json:"gone_until"`
 	// FirstVacancy is when that happened first. Successors that keep failing do not extend the wait.
 	FirstVacancy levels.Instant `json:"first_vacancy,omitempty"`
@@ -37,6 +38,8 @@ const (
 	viceNamingLimit = 10 * time.Second
 	// viceReadyLimit bounds the wait until the new vice is ready.
 	viceReadyLimit = time.Minute
+	// noCandidateLimit bounds the wait of a reboot while no node can take over. It outlasts the first two back-offs of a failed promote.
+	noCandidateLimit = 5 * time.Second
 )
 
 // WorstCaseDuration returns the time that the sequence takes if one participant of every level uses
@@ -143,6 +146,9 @@ func (m *Machine) updateSuccessorWait() bool {
 	if op.Kind == levels.OperationShutdown && m.isHeldMaster(op.SuccessorWait.Successor) {
 		op.SuccessorWait.Until = min(op.SuccessorWait.Until, m.now.Add(m.takeoverLimit())) // the wait blocks all other operations
 	}
+	if m.delaysOwnReturn(op) {
+		op.SuccessorWait.VacantUntil = op.SuccessorWait.VacantUntil.Earlier(m.now.Add(noCandidateLimit))
+	}
 	switch {
 	case m.successorReady(op.SuccessorWait) && op.Kind == levels.OperationSwitchover:
 		m.finishOperation(levels.ResultDone, "")
@@ -158,6 +164,16 @@ func (m *Machine) updateSuccessorWait() bool {
 	}
 
 	return true
+}
+
+// delaysOwnReturn reports whether a reboot waits for a master although no other node can become one. The service then returns only with
+// this node. A node that stays off keeps waiting, because a successor may still need its vote.
+func (m *Machine) delaysOwnReturn(op *OperationState) bool {
+	successor, _ := m.successor(op.SuccessorWait)
+	isVacant := op.SuccessorWait.Role == levels.RoleMaster && successor == ""
+	isCandidate := func(peer recovery.PeerState) bool { return peer.CanTakeOver || peer.IsLastResort || peer.IsInitializing }
+
+	return op.Mode.Returns() && isVacant && m.memory.HasPeers && !slices.ContainsFunc(m.memory.Peers, isCandidate)
 }
 
 // isHeldMaster reports whether the promote of the node is held, or stalled above a unit that has failed.
@@ -260,6 +276,8 @@ func (m *Machine) successorTimeoutReason(op *OperationState) string {
 		return fmt.Sprintf("no other node became vice within %v", m.namingLimit(w.Role))
 	case w.Successor != "":
 		return w.lostRoleText() + advice.NoMasterSince
+	case w.VacantUntil != 0:
+		return "no other node can take over"
 	default:
 		return fmt.Sprintf(advice.NoMasterInTime, m.takeoverLimit())
 	}

@@ -47,16 +47,17 @@ type peerSource struct {
 	isUrgent bool
 }
 
-// follow tells the levels of a master or an unhealthy node how healthy the other nodes are. During a fault it looks after every batch.
-// Gossip takes longer than the election to notice a lost node, and the recovery would choose that node as successor meanwhile.
+// follow tells the levels of a master how healthy the other nodes are. During a fault or a shutdown, it does so on any node and after every
+// batch. Gossip takes longer than the election to notice a lost node, and the levels would count on that node as successor meanwhile.
 func (r *recoveryPart) follow(levels.Instant) {
 	view := r.View
 	if !r.plansMove() {
 		r.Problems.Clear(problems.Switchover)
 	}
 	source := peerSource{
-		gossip: r.Roster.GossipVersion(), role: view.Role, vice: view.Vice, hash: r.Config().Hash, isUrgent: len(view.Faults) > 0,
+		gossip: r.Roster.GossipVersion(), role: view.Role, vice: view.Vice, hash: r.Config().Hash,
 		agreed: r.Election.Machine.Value().Serial, unheard: r.unheardNodes(),
+		isUrgent: len(view.Faults) > 0 || view.State == levels.StateShuttingDown,
 	}
 	if r.Startup.MustResume() || r.hasSent && source == r.source && !source.isUrgent {
 		return

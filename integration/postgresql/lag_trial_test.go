@@ -17,9 +17,8 @@ import (
 
 const (
 	asynchronous = "--mode asynchronous --max-lag 64000000"
-	// rebootLimit is how long a standby that gets nothing may hold up the stop of the master's node. The standby could take over when
-	// the reboot began, so the node also waits 30 s for a new master.
-	rebootLimit = 3*hangTimeout + 30*time.Second
+	// rebootLimit is how long a standby that gets nothing may hold up the stop of the master's node.
+	rebootLimit = 3 * hangTimeout
 )
 
 // TestTrialPostgreSQLAsynchronousReboot

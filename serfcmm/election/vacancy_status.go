@@ -21,7 +21,7 @@ func (m *Machine) vacancyObstacle(successor NodeID) string {
 	case p == nil && m.claimObstacle() != "":
 		return string(successor) + " cannot be master: " + m.claimObstacle()
 	case p == nil:
-	case !m.alive(successor, m.config.Lease):
+	case !m.alive(successor, m.config.Lease), m.IsUnheardBy(successor):
 		return string(successor) + " does not answer"
 	case !p.readiness.Qualified:
 		return string(successor) + " cannot be master"

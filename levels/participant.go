@@ -106,9 +106,11 @@ type Member struct {
 	Outcome Outcome `json:"outcome"`
 	// Reason is a text for operators, such as "exit status 1" or "start timed out".
 	Reason string `json:"reason,omitempty"`
-	// ScriptTime is the run time of an ended service that states no Type= and has exited with status 0, see
+	// ScriptTime is the run time of an ended service of the type simple or exec that has exited with status 0, see
 	// Machine.IsFinishedScript. It is 0 for any other unit.
 	ScriptTime time.Duration `json:"script_time,omitempty"`
+	// StatesType means that such a service names its type, as a daemon does.
+	StatesType bool `json:"states_type,omitempty"`
 	// IsRequested means that systemd is stopping or starting an ended unit on request, and not because of Restart=.
 	// In the result of a start, it means that such a request has canceled the job.
 	IsRequested bool `json:"requested,omitempty"`

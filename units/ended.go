@@ -266,8 +266,9 @@ func (s *session) endedMember(ctx context.Context, unit string, st *state) level
 	signal := syscall.Signal(value[int32](properties, "ExecMainStatus"))
 	member.WasKilled = st.hasExitedWhileActive(properties) && value[int32](properties, "ExecMainCode") == codeKilled &&
 		(signal == syscall.SIGKILL || signal == syscall.SIGTERM)
-	if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 && s.hasDefaultType(ctx, unit) {
+	if took := cleanRunTime(st, properties); outcome == levels.OutcomeFailed && took > 0 {
 		member.ScriptTime = took
+		member.StatesType = !s.hasDefaultType(ctx, unit)
 	}
 	hasFailed := outcome == levels.OutcomeFailed || st.activeState == "failed"
 	if hasFailed && st.inactiveExit > st.activeEnter && reason != conditionUnmet {

@@ -12,7 +12,8 @@ import (
 // cleanRunTime returns how long a simple service ran before it exited with status 0. It returns 0 for any other end.
 func cleanRunTime(s *state, properties map[string]dbus.Variant) time.Duration {
 	exit := stamp(properties, "ExecMainExitTimestampMonotonic")
-	if value[string](properties, "Type") != "simple" || value[string](properties, "Result") != "success" ||
+	kind := value[string](properties, "Type")
+	if kind != "simple" && kind != "exec" || value[string](properties, "Result") != "success" ||
 		value[int32](properties, "ExecMainCode") != codeExited || value[int32](properties, "ExecMainStatus") != 0 || exit < s.inactiveExit {
 		return 0
 	}

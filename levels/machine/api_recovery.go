@@ -75,18 +75,22 @@ func (m *Machine) IsOptionalOnMaster(unit string) bool {
 	})
 }
 
-// IsFinishedScript reports whether an ended unit is a script that has done its work within the time limit of its level. Such a unit does
-// not belong in MembersEnded.
+// IsFinishedScript reports whether an ended unit is a script that has done its work within the time limit of its level, or an optional
+// job. Such a unit does not belong in MembersEnded.
 func (m *Machine) IsFinishedScript(member levels.Member) bool {
 	config := &m.state.Config
 	for _, target := range m.targets.Of(member.Unit) {
 		if member.ScriptTime == 0 || !m.targets.Active[target] {
 			continue
 		}
+		if m.node().IsOptional(target, member.Unit) {
+			return true
+		}
 		position := layout.StartPosition(target)
 		for _, sequence := range []levels.Sequence{levels.Init, position.Sequence} { // init also starts the targets of a role
 			settings := config.Sequences[sequence]
-			if member.ScriptTime <= cmp.Or(config.Components[member.Unit].Timeout, settings.Levels[position.Level].Timeout, settings.Timeout) {
+			limit := cmp.Or(config.Components[member.Unit].Timeout, settings.Levels[position.Level].Timeout, settings.Timeout)
+			if !member.StatesType && member.ScriptTime <= limit {
 				return true
 			}
 		}

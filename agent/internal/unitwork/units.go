@@ -334,6 +334,9 @@ func (u *Units) WithoutScripts(ended []levels.Member) []levels.Member {
 			return false
 		}
 		u.scripts[member.Unit] = member
+		if member.StatesType {
+			return true
+		}
 		u.Journal.Log(journal.Problem, "problem", member.Unit+" states no Type= and exited with status 0, so it counts as a "+
 			"finished script, but its level did not wait for it; set Type=oneshot, or Type=exec for a daemon: systemctl edit "+
 			shell.Quote(member.Unit))
@@ -342,6 +345,7 @@ func (u *Units) WithoutScripts(ended []levels.Member) []levels.Member {
 	})
 	for i := range rest {
 		rest[i].ScriptTime = 0 // the view, with which they are compared, has none
+		rest[i].StatesType = false
 	}
 
 	return rest

@@ -9,8 +9,6 @@ type NodeHealth struct {
 	Units []NodeUnit `json:",omitempty"`
 	// HasClients tells the default group that the node is the master of another one.
 	HasClients bool `json:",omitempty"`
-	// Followed are the checks whose failure has followed such a role to this node, as load does.
-	Followed []string `json:",omitempty"`
 }
 
 // NodeUnit is the state of a service or resource of the node.

@@ -76,7 +76,7 @@ func (h *restartHistory) classify(st *state, now monotonic) (outcome levels.Outc
 	case h.isStoppedByJob(st): // the past says nothing until it exits again
 		return levels.OutcomeDone, "", 0
 	case h.exits >= loopExits && (!st.active() || validFor > 0):
-		return levels.OutcomeFailed, "restart loop: " + why, validFor
+		return levels.OutcomeFailed, levels.ReasonRestartLoop + why, validFor
 	case !st.active():
 		return levels.OutcomeWaiting, "systemd is restarting it: " + why, 0
 	default:

@@ -156,10 +156,6 @@ func (r *reader) deriveRecovery() {
 	for _, check := range slices.Concat(c.Checks, c.OfNode.Checks) {
 		timing := recovery.CheckTiming{RiseLag: check.Interval + check.Timeout, HasStartPeriod: r.isSet("start_period of " + check.Name)}
 		timing.PassesOnOne = check.PassesOnOne
-		// The kernel reports a link at once. With a higher count, the other node has a failed attempt before this one has its verdict.
-		if check.Fall == 1 && check.Kind != CheckLink {
-			timing.FallLag = check.Interval
-		}
 		if settings.Checks == nil {
 			settings.Checks = map[string]recovery.CheckTiming{}
 		}

@@ -18,7 +18,7 @@ func TestRecoveryFollowsTheSettings(t *testing.T) {
 	want := machine.RecoveryConfig{
 		MoveLimit: 5, MoveWindow: time.Minute, Failback: 90 * time.Second, Sequences: []levels.Sequence{levels.Init, levels.Demote},
 		Untimed: []levels.Sequence{levels.Init, levels.Shut, levels.Demote, levels.Disqualify, levels.Qualify}, ShutdownTimeout: 55 * time.Minute,
-		Checks: map[string]recovery.CheckTiming{"slow": {RiseLag: 2 * time.Second}, "quick": {FallLag: time.Second, RiseLag: 2 * time.Second}},
+		Checks: map[string]recovery.CheckTiming{"slow": {RiseLag: 2 * time.Second}, "quick": {RiseLag: 2 * time.Second}},
 	}
 	if !reflect.DeepEqual(c.Levels.Recovery, want) {
 		t.Errorf("got %+v, want %+v", c.Levels.Recovery, want)

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"os"
 	"reflect"
+	"regexp"
 	"testing"
 )
 
@@ -18,12 +19,14 @@ func Compare(t *testing.T, file string, types map[string]any) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// No rule reads these timers and hints of a snapshot any more, so they are dropped.
+	unread := regexp.MustCompile(`"FallLag":\d+,|,"(able_since|claim_since)":\d+|,"Followed":\["text"\]`)
 	for line := range bytes.Lines(text) {
 		var stored struct {
 			Name  string          `json:"name"`
 			Value json.RawMessage `json:"value"`
 		}
-		if err := json.Unmarshal(line, &stored); err != nil {
+		if err := json.Unmarshal(unread.ReplaceAll(line, nil), &stored); err != nil {
 			t.Fatal(err)
 		}
 		if types[stored.Name] == nil {

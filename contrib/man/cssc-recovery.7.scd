@@ -6,15 +6,24 @@ cssc-recovery - what cssc does about a fault, and why
 
 # DESCRIPTION
 
-This page lists the rules by which a node fails over, restarts a unit, or only reports a fault. _failover.md_ under /usr/share/doc/cssc/docs
-teaches them by example. *cssc-safety*(7) covers the loss of a whole node.
+The recovery follows five principles:
+
+. *The operator's word stands*: a pause, a lock, a stop, an upgrade, a setting.
+. *One clock.* A service serves or does not, whatever the reason. A database keeps its times to start and to stop.
+. *Move only to a node that is better now.*
+. *What no standby can show gets one attempt on each node*, and more only while nobody is served.
+. *Otherwise restart in place*, with growing delays.
+
+This page has the rules by which a node therefore fails over, restarts a unit, or only reports a fault. _failover.md_ under
+/usr/share/doc/cssc/docs teaches them by example. *cssc-safety*(7) covers the loss of a whole node.
 
 *If the failing service or check also runs on a standby, its result there decides.* If it works there now, cssc fails over at once, whatever
 has failed there before. If it works on no other node, the master stays.
 
 For a service of all nodes, only whether it serves now counts. So the address also moves while the unit is restarted or in its start period,
-once the check has not passed for *fall* attempts and at least a second. The master waits for the start period only if the check sets
-*start_period*, or if a move would also stop a unit or a primary of the master alone.
+once the check has not passed for *fall* attempts and at least a second. If the move would also stop a service or a primary of the master
+alone, a stop or a restart gets 5 s more; a timer and an optional unit do not count. The master waits for the start period only if the
+check sets *start_period*. A move for a stop or a restart by hand counts against no later fault.
 
 *A service of the master alone gets one failover attempt*, because no standby can show whether it would work. If the fault appears on the
 new master too, it is _shared_. A process that still answers gets no further attempt within *flap_window* (10 minutes), because each attempt
@@ -39,23 +48,25 @@ For each fault, the first situation that applies counts.
 	*on_member_failure* says so.
 
 *optional*: the role stays, and the unit is restarted if it has crashed
-	The node serves without it. A failed first start, a failing check and an unhealthy component are only reported.
+	The node serves without it. A failed first start, a failing check and an unhealthy component are only reported. A job that has exited
+	with status 0, and was no server, has done its work.
 
 *new service*: the role stays, and the unit is restarted
 	The service was added, and has never run on any node. It probably has a mistake, and no client depends on it yet. It also keeps no
-	address and no older service from starting, unless it is a mount. It has run once its check has passed, or else after 10 s.
+	address and no older service from starting, unless it is a mount. It has run once its check has passed, or else after a second.
 
 *shared*: the role stays, and the unit is restarted unless it answers or works
 	The fault has followed the role, or all nodes have it, and some clients are still served. Another failover would only interrupt them.
 	If the errors outlast their cause, the status suggests *cssc service restart*, since no check can tell them from a maintenance page.
 
 *kept stop*: the role stays, and the unit is restarted
-	Somebody has stopped a service of the master alone, which the next master would start. That service is not restarted; see *STOPS*.
+	Somebody has stopped a service of the master alone that is no timer, which the next master would start. That service is not restarted; see *STOPS*.
 
 *interrupted*: the role stays, and the unit is restarted
 	A service of the master alone fails while another service is stopped, by *systemctl* or by *cssc service stop*, or up to 15 s later.
 	It may need that service, and would then fail on any node. So a start that fails in that time marks no node either. Because
 	*cssc service stop* may be meant for good, a service that has outlived it by 15 s gets one failover attempt if a restart does not help.
+	If you know that it does not need the stopped one, run the *cssc switchover* that the status names.
 
 *restart only*: the role stays, and the unit is restarted
 	*on_member_failure* says so, as it does by default on a standby.
@@ -68,8 +79,8 @@ For each fault, the first situation that applies counts.
 	The fault is shared, and no client is served. An attempt then costs nothing, and only an attempt finds a node that has been repaired.
 
 *flap limit*: cssc fails over only if clients suffer and a restart fails, and the unit is restarted
-	The node has handed over *flap_limit* times (3) within *flap_window*, so failovers do not seem to help. A fault that follows
-	the address, as that of a full proxy does, moves nothing more in that time.
+	The node has handed over *flap_limit* times (3) within *flap_window* for this unit or check, so failovers do not seem to help. A fault
+	that follows the address, as that of a full proxy does, moves nothing more in that time. Any other that a standby does not have still does.
 
 *own fault*: cssc fails over to the healthiest node, and otherwise the unit is restarted
 	That node must be healthier than the master. While no client is served, an equal or unreachable node will do, as nothing can get worse.
@@ -83,69 +94,67 @@ reports that, until the unit has worked twice as long as the last time.
 *cssc status*, *cssc explain* and the journal name the rule behind each decision. The situations above are rules, and those below can delay or
 forbid what a situation allows. If several rules delay a step, the one with the longest wait decides.
 
-## For any step
+## Safety
+
+- *no lease*: without a master that has its lease, no role is handed over and no unit of a role starts.
+- *stuck unit*: a unit has survived SIGKILL, and the next master must not start it beside that process.
+- *lower level*: the unit may need a unit or callback of a lower level, which has not started.
+- *other job*: another start or stop is in progress, and must end first.
+- *operation*: a sequence or an operation is in progress, and must end first.
+
+## 1. The operator's word stands
+
+The situations *report only*, *restart only*, *optional*, *kept stop*, *interrupted* and *forced*, and:
 
 - *pause*: the cluster is paused, because an operator is working on it.
 - *locked*: the node is locked, because an operator is working on it.
-- *operation*: a sequence or an operation is in progress, and must end first.
-- *transition*: the unit is being stopped or started, which is a fault only if it fails.
-- *no verdict*: after a start, a check has its start_period to pass (90 s by default), and until then its unit is left alone.
-- *no lease*: without a master that has its lease, no role is handed over and no unit of a role starts.
-- *failed start*: promote has failed before anything was served, so another node may as well try.
-- *back-off*: after a failed promote the node takes no role for a while, so that another node gets its attempt.
-
-## Against a failover
-
-- *no successor*: no other node can take over.
-- *same fault*: the other node has the same fault now.
-- *no gain*: the faults of the other node weigh as much as those of this one, or more.
-- *silent network*: nobody answers the other node on that network either, so it may only look healthy.
-- *stuck unit*: a unit has survived SIGKILL, and the next master must not start it beside that process.
-- *restarting*: a restart in place is in progress, and may end the fault.
-- *restart first*: the other node is in doubt or has failed before, and a restart may help or clients notice nothing.
-- *doubt*: a check or unit of the other node has not passed yet, and gets 20 s to show if it has the same fault.
-- *ping doubt*: the other node has just returned, and its ping gets 20 s too, because clients may still be served.
-- *failed peer*: the services did no better when the other node was master, so the fault gets 10 s to end here.
-- *next turn*: the role has moved for this fault before, so the next attempt is made only while no client is served.
-- *refused*: the last handover was refused or has failed, so the next request waits.
-- *slow start*: a component or a retry may only be slow, so it gets a few seconds.
-- *new master*: a node that is becoming master gives the others 2 s to report the same fault.
-- *spreading*: two nodes have the fault, so the next attempt of the check on the other node may fail too.
-- *old verdicts*: the other node has just returned, and its checks may still show their old results.
-- *settling*: clients lose little meanwhile, so the other node gets 0.2 s to report the same fault.
-- *failback*: a preferred node gets the role back when it has been healthy for the time that failback sets.
-- *switched over*: an operator has moved the role away from the preferred node, which suspends failback.
-
-## Against stepping down
-
-- *uncertain*: the other node is unreachable, and a master steps down only for a certain fault that clients notice.
-- *stepped down*: no node took over at its last chance, so the master steps down again only after 40 s without service.
-- *peer lost*: another network shows that the other node has stopped answering, so it is off or would serve no better.
-- *dead ports*: all ports of this node are dead, so the other node finds the addresses vacant anyway.
-- *returned peer*: the other node has just been heard of again, and its answers may be on their way.
-
-## Against a failover and a restart
-
-- *working*: the unit computes or waits for a disk without pause, so it gets its TimeoutStopSec= to answer again.
-- *no time limit*: the unit computes or waits for a disk without pause, and its TimeoutStopSec= lets it do so for ever.
-- *warm-up*: the unit has not answered since its restart and may only be slow, so each attempt gets twice as long.
-- *ending*: a fault has just ended on the other node, and may end here too.
-
-## Against a restart
-
-- *move first*: the role is about to move, and a restart would delay that.
-- *no unit*: the fault belongs to no unit, so there is nothing to restart.
-- *missing unit*: systemd cannot load the unit, so it must be installed or repaired first.
-- *held*: the fault holds a sequence, so on_failure decides what is repeated.
-- *other job*: another start or stop is in progress, and must end first.
-- *lower level*: the unit may need a unit or callback of a lower level, which has not started.
-- *other group*: the fault has come with the clients of another group, so it is probably their load.
-- *restart delay*: the restarts of a unit are up to 5 s apart, so that a broken one does not load the node.
-- *other stop*: the unit may only lack a service that is stopped or restarting, so it gets 10 s after that is back.
-- *still answers*: the unit still answers or works and the cause may be elsewhere, so it gets 10 s before it loses its clients.
 - *stopped*: what somebody has stopped stays stopped, because they may be restoring its files.
 - *upgrade*: a package manager has stopped the unit, so it is started when that has finished.
 - *side effect*: the unit has stopped along with one that it requires, so it is started when that is back.
+- *held*: the fault holds a sequence, so on_failure decides what is repeated.
+- *failback*: a preferred node gets the role back when it has been healthy for the time that failback sets.
+- *switched over*: an operator has moved the role away from the preferred node, which suspends failback.
+
+## 2. One clock
+
+The situation *weak check*, and:
+
+- *transition*: the unit is being stopped or started, which is a fault only if it fails.
+- *no verdict*: after a start, a check has its start_period to pass (90 s by default), and until then its unit is left alone.
+- *slow start*: a component, a retry, or the stop or restart of a service of all nodes may only be slow, so it gets a few seconds.
+- *working*: the unit computes or waits for a disk without pause, so it gets its TimeoutStopSec= to answer again.
+
+## 3. Move only to a node that is better now
+
+The situation *own fault*, and:
+
+- *no successor*: no other node can take over.
+- *same fault*: the other node has the same fault now, or has failed to start the unit, which a restart here may repair.
+- *no gain*: the faults of the other node weigh as much as those of this one, or more.
+- *doubt*: a check or unit of the other node has not passed yet, and gets 20 s, or any time while clients here are served.
+- *settling*: clients lose little meanwhile, so the other node gets 0.2 s to report the same fault.
+- *new master*: a node that is becoming master gives the others 2 s to report the same fault.
+- *ending*: a fault has just ended on the other node, and may end here too.
+- *uncertain*: the other node is unreachable, and a master steps down only for a certain fault that clients notice.
+
+## 4. One attempt on each node
+
+The situations *new service*, *shared*, *down everywhere* and *flap limit*, and:
+
+- *next turn*: the role has moved for this fault before, so the next attempt is made only while no client is served.
+- *failed start*: promote has failed before anything was served, so another node may as well try.
+- *back-off*: after a failed promote the node takes no role for a while, so that another node gets its attempt.
+- *refused*: the last handover was refused or has failed, so the next request waits.
+- *stepped down*: no node took over at its last chance, so the master steps down again only after 40 s without service.
+
+## 5. Otherwise restart in place
+
+- *move first*: the role is about to move, and a restart would delay that.
+- *restarting*: a restart in place is in progress, and may end the fault.
+- *no unit*: the fault belongs to no unit that systemd can load, so there is nothing to restart.
+- *restart delay*: the restarts of a unit are up to 5 s apart, so that a broken one does not load the node.
+- *warm-up*: the unit has not answered since its restart and may only be slow, so each attempt gets twice as long.
+- *still answers*: the unit still answers or works, so it keeps its clients for 10 s after the fault, or after the stop of another service.
 
 # STEPPING DOWN
 

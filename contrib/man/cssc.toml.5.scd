@@ -523,7 +523,7 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) has the guar
 	No effect, but the nodes compare it.
 
 *flap_limit*
-	How often a node hands over the master role for a fault within flap_window; 0 to 16, 0 for no limit. See *cssc-recovery*(7). The election
+	How often a node hands over for the faults of one unit or check within flap_window; 0 to 16, 0 for no limit. See *cssc-recovery*(7). The election
 	after a lost master is never delayed, but a power-off of two_node = "fence" may be, see *cssc-safety*(7). Default: 3.
 
 *flap_window*

@@ -84,7 +84,7 @@ func (m *Machine) requestMove(move *recovery.Move) {
 		request.By = levels.ByFailback
 		request.Reason = fmt.Sprintf("%s is preferred and has been healthy for %v", move.To, m.state.Config.Recovery.Failback)
 	}
-	m.memory.NoteRequest(m.node(), move.To)
+	m.memory.NoteRequest(m.node(), move)
 	m.emit(request)
 }
 

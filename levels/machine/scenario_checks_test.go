@@ -58,8 +58,6 @@ func addNodeHealth(health *levels.NodeHealth, name, state string) {
 	switch state {
 	case "clients":
 		health.HasClients = true
-	case "followed":
-		health.Followed = []string{name}
 	default:
 		fault := levels.Fault{Kind: levels.FaultUnit, Name: name}
 		health.Units = append(health.Units, levels.NodeUnit{Unit: name, Fault: fault, Outage: levels.OutageFailure, RestartMayHelp: state == "crashed"})

@@ -35,8 +35,6 @@ func (s *scenarioRunner) option(key string, values []string, options *Options) {
 			of, _ := levels.ParseRole(role)
 			s.config.OnMemberFailure[of] = recovery.FailureAction(slices.Index([]string{"report", "restart", "switchover"}, action))
 		}
-	case "fall_one": // the value is a check that fails at its first attempt
-		s.config.Recovery.Checks = map[string]recovery.CheckTiming{value: {FallLag: 2 * time.Second}}
 	case "slow_rise": // the value is a check that needs several attempts to pass
 		s.config.Recovery.Checks = map[string]recovery.CheckTiming{value: {RiseLag: 2 * time.Second}}
 	case "defaults": // no on_failure is set, and the value is a listed service of master-last or init-0

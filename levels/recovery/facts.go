@@ -39,7 +39,7 @@ func Gather(s *Supervision, past *Memory, situation *Situation) *Facts {
 		onFailure: s.OnFailure, failback: s.Failback, memory: s.memory(),
 		hasRun: g.HasRun, runStarted: g.RunStarted, isIdle: g.IsIdle, hasSync: g.HasSync, isSyncStopping: g.IsStopping,
 		faults: g.faults, idle: g.idle, ended: g.ended, interruption: s.interruption,
-		hasOtherClients: s.Health.HasClients, asksNeighbors: s.Checks.asksNeighbors, hasLostPeer: s.Checks.hasLostPeer,
+		hasOtherClients: s.Health.HasClients, asksNeighbors: s.Checks.asksNeighbors,
 		masterSince: past.MasterSince, electedAt: past.ElectedAt,
 
 		letsGo:           past.LettingGo(&s.Node) != nil,
@@ -53,21 +53,21 @@ func Gather(s *Supervision, past *Memory, situation *Situation) *Facts {
 		hasStuckUnit:     slices.ContainsFunc(ends, func(e *end) bool { return e.unit.isStuck && s.Targets.WantedBy(levels.RoleMaster, e.Unit) }),
 		peers:            lists.Map(past.knownPeers(&s.Node), g.describePeer),
 		wasForced:        slices.ContainsFunc(past.Peers, func(p PeerState) bool { return p.Standing.Yielded && p.Node == past.FormerMaster }),
-		dampedUntil:      past.dampedUntil(&s.Node),
 		hasFailedMove:    past.recall(askedInVain, levels.Fault{}) != nil,
 		backoff:          past.Backoff(&s.Node),
 	}
 	if request := past.openRequest(s.Now); request != nil {
 		facts.requestOpenUntil = request.At
 	}
-	facts.standing = g.standing(facts.dampedUntil != 0)
-	g.describeFaults(slices.Concat(g.faults, g.idle))
+	dampedUntil := past.dampedUntil(&s.Node)
+	facts.standing = g.standing(len(dampedUntil) > 0)
+	g.describeFaults(slices.Concat(g.faults, g.idle), dampedUntil)
 
 	return facts
 }
 
 // describeFaults adds what the records and the memory say about each fault.
-func (g *gatherer) describeFaults(faults []*Fault) {
+func (g *gatherer) describeFaults(faults []*Fault, dampedUntil map[faultKey]levels.Instant) {
 	if len(faults) == 0 {
 		return
 	}
@@ -79,13 +79,19 @@ func (g *gatherer) describeFaults(faults []*Fault) {
 	for _, u := range g.Health.Units {
 		mayRepair[u.Unit] = u.RestartMayHelp
 	}
-	isFollowed := setOf(g.Health.Followed, func(name string) string { return name })
+	movesServices := g.movesServices()
 	for _, f := range faults {
 		u := g.of(f.Unit)
+		isPausing := f.Kind == levels.FaultStopped || f.awaitsVerdict()
+		if isPausing && movesServices && layout.IsOfAllRoles(f.Target) {
+			f.grace = pauseTime
+		}
+		f.isRequested = isPausing && u.isInterrupting
 		f.portBit = g.Checks.portBits[f.check.Name]
 		f.bits = FaultBits(f.Fault)
 		f.wasGivenUpFor = g.past.recall(gaveUpWith, f.Fault) != nil
 		f.wasLetGoFor = g.past.recall(letGoFor, f.Fault) != nil
+		f.dampedUntil = dampedUntil[keyOf(f.origin())]
 		f.course = u.course
 		f.runsHereAlone = f.IsOfMaster() && !g.Targets.WantedBy(levels.RoleVice, f.Unit)
 		f.isNew = u.novelty.isNew()
@@ -101,7 +107,6 @@ func (g *gatherer) describeFaults(faults []*Fault) {
 			f.stopLimit = g.Members.RestartStopLimit(f.Unit)
 		}
 		f.mayNodeRepair = mayRepair[f.Unit]
-		f.followsOtherGroup = isFollowed[f.Name]
 	}
 }
 

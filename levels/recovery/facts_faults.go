@@ -185,18 +185,22 @@ func (g *gatherer) checkFaults() (faults []*Fault) {
 }
 
 // isOutdone reports whether a service of all nodes that does not serve on this master is a fault without a verdict, because it serves on a
-// standby. It is not if the move would also stop a service of the master alone, whose clients would then suffer for a restart that may be
-// sound.
+// standby.
 func (g *gatherer) isOutdone() bool {
-	isOfMaster := func(_ levels.Target, name string) bool {
-		return !layout.IsAddress(name) && !layout.ServesAddresses(name) && !g.Targets.RunsOnAllNodes(name)
-	}
 	serves := func(peer PeerState) bool {
 		return peer.CanTakeOver && !peer.Standing.Handicap.AffectsClients() && !peer.Standing.Doubted.AffectsClients()
 	}
-	movesClients := g.IsMaster && g.Targets.HasAddress()
 
-	return movesClients && slices.ContainsFunc(g.past.knownPeers(&g.Node), serves) && !g.Targets.HasOnMaster(isOfMaster) && !g.HasPrimaries
+	return g.IsMaster && g.Targets.HasAddress() && slices.ContainsFunc(g.past.knownPeers(&g.Node), serves)
+}
+
+// movesServices reports whether a failover would stop a service or a primary that has clients.
+func (g *gatherer) movesServices() bool {
+	return g.HasPrimaries || g.Targets.HasOnMaster(func(target levels.Target, name string) bool {
+		isOfAddress := layout.IsAddress(name) || layout.ServesAddresses(name)
+
+		return !isOfAddress && !g.Targets.RunsOnAllNodes(name) && g.hasClients(target, name)
+	})
 }
 
 // promoteFaults returns the fault of a promote that is stalled, or of one that has failed recently.

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -73,8 +74,6 @@ type Facts struct {
 	interruption interruption
 	// asksNeighbors means that a network check has a machine to ask.
 	asksNeighbors bool
-	// hasLostPeer means that such a machine answers, while the only other node on that network has stopped doing so.
-	hasLostPeer bool
 
 	// peers are the other eligible nodes, in the order of the node table.
 	peers []peerFacts
@@ -84,8 +83,6 @@ type Facts struct {
 	electedAt levels.Instant
 	// wasForced means that an operator has moved the role away from the last master.
 	wasForced bool
-	// dampedUntil is 0 unless this node has reached its limit of moves.
-	dampedUntil levels.Instant
 	// requestOpenUntil is 0 unless a request for a move has no answer yet.
 	requestOpenUntil levels.Instant
 	// hasFailedMove means that a move has failed lately.
@@ -123,10 +120,14 @@ type Fault struct {
 	since levels.Instant
 	// grace is how long it may last before it moves the role.
 	grace time.Duration
+	// isRequested means that the unit is only being stopped or restarted on request, which says nothing about the node.
+	isRequested bool
 	// isRelapse means that it has begun less than steadyTime after its end.
 	isRelapse bool
 	// wasGivenUpFor means that the node had it when it last gave up the role.
 	wasGivenUpFor bool
+	// dampedUntil is 0 unless the node has reached its limit of moves for it.
+	dampedUntil levels.Instant
 	// wasLetGoFor means that the node has lately stepped down for it.
 	wasLetGoFor bool
 
@@ -154,9 +155,10 @@ type Fault struct {
 	stopLimit time.Duration
 	// mayNodeRepair means that the default group has yet to find out whether a restart ends it.
 	mayNodeRepair bool
-	// followsOtherGroup means that it has followed the role of another group to this node, as load does.
-	followsOtherGroup bool
 }
+
+// origin is the same for all faults of one unit.
+func (f *Fault) origin() levels.Fault { return levels.Fault{Name: cmp.Or(f.Unit, f.Name)} }
 
 func (f *Fault) key() faultKey { return keyOf(f.Fault) }
 

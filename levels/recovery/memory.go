@@ -55,7 +55,7 @@ const (
 	hasFault       failureKind = "fault"   // the node has the fault, or had it less than steadyTime ago
 	lacksComponent failureKind = "absent"  // a required component has not registered
 	gaveUpWith     failureKind = "gave up" // the node had the fault when it gave up the master role
-	movedForFault  failureKind = "move"    // it has handed over for some fault
+	movedForFault  failureKind = "move"    // it has handed over for the fault
 	letGoFor       failureKind = "let go"  // it has left the role to a node that it does not hear
 	askedInVain    failureKind = "request" // a move was refused by the named node, or has failed; At is ahead while the answer is open
 	failedPromote  failureKind = "promote" // promote has failed, or the watchdog has reset the node
@@ -67,7 +67,7 @@ type Failure struct {
 	Kind failureKind `json:"kind"`
 	// Fault tells it from the others of its kind.
 	Fault levels.Fault `json:"fault,omitzero"`
-	// Step is the first member or callback that has failed in a promote.
+	// Step is the first member or callback that has failed in a promote, or the cause of a request for a move.
 	Step levels.Fault `json:"step,omitzero"`
 	// Unit is that of the fault.
 	Unit string `json:"unit,omitempty"`

@@ -1,9 +1,10 @@
 package recovery
 
 import (
+	"slices"
+	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -17,7 +18,7 @@ const moveAnswerTimeout = 5 * time.Second
 func (m *Memory) NoteGivingUp(s *Supervision, facts *Facts) {
 	for _, fault := range facts.faults {
 		f := *fault
-		if f.isUnconfirmable() || facts.settingFor(&f) == FailureReport { // it is only shown, so it is no reason to avoid this node
+		if f.isRequested || f.isUnconfirmable() || facts.settingFor(&f) == FailureReport { // it is no reason to avoid this node
 			continue
 		}
 		entry := m.remember(&s.Node, gaveUpWith, f.Fault)
@@ -33,7 +34,7 @@ func (m *Memory) NoteGivingUp(s *Supervision, facts *Facts) {
 			s.MarkFailedStart(f.Target, f.Unit)
 		}
 		entry.RecentUntil = s.Now.Add(gaveUpTime)
-		if facts.needsMove(&f) {
+		if facts.needsMove(&f) || s.of(f.Unit).hasFailedStart || strings.HasPrefix(f.Text, levels.ReasonRestartLoop) {
 			entry.Lacked = f.handicap
 		}
 	}
@@ -85,8 +86,13 @@ func (m *Memory) LettingGo(n *Node) *Failure {
 }
 
 // NoteRequest records that the master has asked for a move to a node.
-func (m *Memory) NoteRequest(n *Node, to levels.NodeID) {
-	m.remember(n, askedInVain, levels.Fault{Name: string(to)}).At = n.Now.Add(moveAnswerTimeout)
+func (m *Memory) NoteRequest(n *Node, move *Move) {
+	request := m.remember(n, askedInVain, levels.Fault{Name: string(move.To)})
+	request.At = n.Now.Add(moveAnswerTimeout)
+	request.Step = levels.Fault{}
+	if f := move.Cause; f != nil && !f.isRequested {
+		request.Step = f.origin()
+	}
 }
 
 // openRequest returns the request for a move that has no answer yet, or nil.
@@ -107,11 +113,11 @@ func IsOwnRequest(by string) bool { return by == levels.ByFailedMember || by == 
 
 // NoteSwitchover records a switchover that begins.
 func (m *Memory) NoteSwitchover(n *Node, by string) {
+	if request := m.openRequest(n.Now); request != nil && request.Step.Name != "" && by == levels.ByFailedMember {
+		m.add(Failure{Kind: movedForFault, Fault: request.Step, At: n.Now, Until: n.Now.Add(n.MoveWindow)})
+	}
 	m.NoteAnswer(n.Now)
 	m.Yielded = !IsOwnRequest(by) && by != levels.ByAgentStop
-	if by == levels.ByFailedMember {
-		m.add(Failure{Kind: movedForFault, At: n.Now, Until: n.Now.Add(n.MoveWindow)})
-	}
 }
 
 // NoteOperationEnd ends the delays after a switchover that has succeeded, and begins one after a move that has not.
@@ -139,12 +145,20 @@ func (m *Memory) retryTime(now levels.Instant, node levels.NodeID) (at levels.In
 	return at
 }
 
-// dampedUntil is 0 unless this node has reached its limit of moves.
-func (m *Memory) dampedUntil(n *Node) levels.Instant {
-	moves := lists.Filter(m.failures, func(f *Failure) bool { return f.Kind == movedForFault })
-	if n.MoveLimit > 0 && len(moves) >= n.MoveLimit {
-		return moves[len(moves)-n.MoveLimit].At.Add(n.MoveWindow)
+// dampedUntil has an entry for each fault for which this node has reached its limit of moves. Those for other faults may have helped.
+func (m *Memory) dampedUntil(n *Node) map[faultKey]levels.Instant {
+	until := map[faultKey]levels.Instant{}
+	moves := map[faultKey]int{}
+	for _, f := range slices.Backward(m.failures) {
+		if f.Kind != movedForFault {
+			continue
+		}
+		key := keyOf(f.Fault)
+		moves[key]++
+		if moves[key] == n.MoveLimit {
+			until[key] = f.At.Add(n.MoveWindow)
+		}
 	}
 
-	return 0
+	return until
 }

@@ -39,10 +39,6 @@ type PeerState struct {
 	WorsenedAt levels.Instant `json:"worsened_at,omitempty"`
 	// SteadySince is when it became a target for a failback, or 0.
 	SteadySince levels.Instant `json:"steady_since,omitempty"`
-	// AbleSince is since when it can take over, or 0.
-	AbleSince levels.Instant `json:"able_since,omitempty"`
-	// ClaimSince is since when it may claim the role, or 0.
-	ClaimSince levels.Instant `json:"claim_since,omitempty"`
 }
 
 // ObservePeers replaces the peers.
@@ -58,11 +54,6 @@ func (m *Memory) ObservePeers(now levels.Instant, peers []Peer) {
 
 func (p *PeerState) next(now levels.Instant, peer Peer) PeerState {
 	next := PeerState{Peer: peer, ImprovedAt: p.ImprovedAt, WorsenedAt: p.WorsenedAt}
-	if peer.CanTakeOver {
-		next.AbleSince = cmp.Or(p.AbleSince, now)
-	} else if peer.MayClaim {
-		next.ClaimSince = cmp.Or(p.ClaimSince, now)
-	}
 	if len(peer.Faults)+int(peer.Standing.Doubts) < len(p.Faults)+int(p.Standing.Doubts) {
 		next.ImprovedAt = now
 	} else if len(peer.Faults) > len(p.Faults) || peer.Standing.Doubts > p.Standing.Doubts {

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -92,8 +93,6 @@ const (
 
 // CheckTiming says how much later than this node another one may notice the same change.
 type CheckTiming struct {
-	// FallLag lasts from the verdict "failing" here to the first failed attempt there.
-	FallLag time.Duration
 	// RiseLag lies between the verdicts "passing".
 	RiseLag time.Duration
 	// HasStartPeriod means that the configuration says how long the unit needs to start.
@@ -193,6 +192,11 @@ func (n *Node) isRequired(unit string) bool {
 	return slices.ContainsFunc(n.Targets.Of(unit), func(target levels.Target) bool {
 		return layout.RunsOnMaster(target) && !n.IsOptional(target, unit)
 	})
+}
+
+// hasClients leaves out a timer and an optional member, for which nobody waits.
+func (s *Settings) hasClients(target levels.Target, unit string) bool {
+	return !strings.HasSuffix(unit, ".timer") && !s.IsOptional(target, unit)
 }
 
 // isOfMasterAlone reports whether the member is one of the master, of which the vice shows nothing.

@@ -37,8 +37,6 @@ type Checks struct {
 	answeredPorts uint8
 	// asksNeighbors means that a network check has a machine to ask.
 	asksNeighbors bool
-	// hasLostPeer means that such a machine answers, while the only other node on that network has stopped doing so.
-	hasLostPeer bool
 	// hasOfReach means that a check of whether clients reach the node does not pass.
 	hasOfReach bool
 	// hasNotServing means that a unit of all nodes does not serve, and has no verdict yet.
@@ -61,7 +59,6 @@ func NewChecks(views []levels.CheckView) Checks {
 		}
 		checks.asksNeighbors = checks.asksNeighbors || reading.Sensor == clientnet.Neighbors && !reading.HasNobodyToAsk
 		checks.hasOfReach = checks.hasOfReach || c.isOfReach() && (c.State == levels.CheckFailing || c.IsNotServing)
-		checks.hasLostPeer = checks.hasLostPeer || c.PeerLost
 		checks.hasNotServing = checks.hasNotServing || c.IsNotServing
 	}
 

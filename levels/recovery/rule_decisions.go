@@ -178,7 +178,7 @@ func (n *Facts) shownRestarts() (shown []levels.Decision) {
 			d.Rule = ruleMoveFirst
 			d.IsWithheld = true
 			d.At = 0
-		case d.Rule == ruleOtherStop && isStopLasting:
+		case d.Rule == ruleStillAnswers && isStopLasting:
 			d.IsWithheld = true
 			d.At = 0
 		}

@@ -15,11 +15,8 @@ import (
 // ownStopTime is the shortest TimeoutStopSec= that says that a unit needs its time. A few seconds, as nginx has, do not.
 const ownStopTime = 10 * time.Second
 
-// The rules for a unit that is too busy to answer.
-const (
-	ruleWorking     levels.Rule = "working"
-	ruleNoTimeLimit levels.Rule = "no time limit"
-)
+// ruleWorking is for a unit that is too busy to answer.
+const ruleWorking levels.Rule = "working"
 
 // IsOfMaster reports whether the fault concerns the work of the master, which a standby cannot test.
 func (f *Fault) IsOfMaster() bool {
@@ -57,11 +54,8 @@ func (f *Fault) workEnd() due {
 		return due{}
 	}
 	limit := min(f.check.StopTime, cmp.Or(f.stopLimit, f.check.StopTime))
-	if limit >= never.Sub(f.since) {
-		return due{never, ruleNoTimeLimit}
-	}
 
-	return due{f.since.Add(limit), ruleWorking}
+	return due{f.since.Add(min(limit, never.Sub(f.since))), ruleWorking}
 }
 
 // has reports whether the node has the fault too.
@@ -157,12 +151,6 @@ func (n *Facts) mayBeEmptyNetwork(f *Fault) bool {
 // counts only if no network check has a machine to ask.
 func (n *Facts) judgesPort(f *Fault) bool {
 	return f.check.sensor() == clientnet.Neighbors || f.check.sensor() == clientnet.Ping && !n.asksNeighbors
-}
-
-// mayShareSilence reports whether a network check fails here, and the peer reports no answers on that network either. The peer may look
-// healthy only because it has nobody to ask. An unreachable peer is exempt, because its last report is outdated.
-func (p *peerFacts) mayShareSilence(f *Fault) bool {
-	return !p.MayClaim && f.portBit&^p.Standing.Answered != 0
 }
 
 // MayLackStopped reports whether a service of the master has not worked since the configuration has stopped another one, here or on the

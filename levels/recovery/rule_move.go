@@ -14,37 +14,30 @@ const (
 	// riseTime is how far apart a shared fault may begin or end on two nodes, as when they boot or a switch starts its ports. Without this
 	// margin, the node that notices first would cause a needless failover.
 	riseTime = 2 * time.Second
+	// pauseTime is how much longer a service of all nodes may be stopped or restarting if its failover would stop other services. It covers
+	// the hooks of a certificate's renewal.
+	pauseTime = 5 * time.Second
 	// doubtTime is how long the master waits for a successor whose check has no result yet, and which may turn out to have the same fault.
 	doubtTime = 20 * time.Second
 )
 
 // The rules that forbid or delay a move which the table allows.
 const (
-	ruleNoLease       levels.Rule = "no lease"
-	ruleStuckUnit     levels.Rule = "stuck unit"
-	ruleNoSuccessor   levels.Rule = "no successor"
-	ruleSameFault     levels.Rule = "same fault"
-	ruleSilentNetwork levels.Rule = "silent network"
-	ruleNoGain        levels.Rule = "no gain"
-	ruleDoubt         levels.Rule = "doubt"
-	rulePingDoubt     levels.Rule = "ping doubt"
-	ruleRestartFirst  levels.Rule = "restart first"
-	ruleFailedPeer    levels.Rule = "failed peer"
-	ruleWarmUp        levels.Rule = "warm-up"
-	ruleRefused       levels.Rule = "refused"
-	ruleSlowStart     levels.Rule = "slow start"
-	ruleNewMaster     levels.Rule = "new master"
-	ruleSpreading     levels.Rule = "spreading"
-	ruleOldVerdicts   levels.Rule = "old verdicts"
-	ruleSettling      levels.Rule = "settling"
-	ruleEnding        levels.Rule = "ending"
-	ruleUncertain     levels.Rule = "uncertain"
-	ruleSteppedDown   levels.Rule = "stepped down"
-	rulePeerLost      levels.Rule = "peer lost"
-	ruleDeadPorts     levels.Rule = "dead ports"
-	ruleReturnedPeer  levels.Rule = "returned peer"
-	ruleFailback      levels.Rule = "failback"
-	ruleSwitchedOver  levels.Rule = "switched over"
+	ruleNoLease      levels.Rule = "no lease"
+	ruleStuckUnit    levels.Rule = "stuck unit"
+	ruleNoSuccessor  levels.Rule = "no successor"
+	ruleSameFault    levels.Rule = "same fault"
+	ruleNoGain       levels.Rule = "no gain"
+	ruleDoubt        levels.Rule = "doubt"
+	ruleRefused      levels.Rule = "refused"
+	ruleSlowStart    levels.Rule = "slow start"
+	ruleNewMaster    levels.Rule = "new master"
+	ruleEnding       levels.Rule = "ending"
+	ruleSettling     levels.Rule = "settling"
+	ruleUncertain    levels.Rule = "uncertain"
+	ruleSteppedDown  levels.Rule = "stepped down"
+	ruleFailback     levels.Rule = "failback"
+	ruleSwitchedOver levels.Rule = "switched over"
 )
 
 // Move is a switchover.
@@ -133,17 +126,16 @@ func (n *Facts) movesTo(peer *peerFacts, faults []*Fault) []Move {
 	for i, f := range faults {
 		allowed := n.moveAllowed(f)
 		isShared := peer.has(f.Fault)
-		isSilentThere := peer.mayShareSilence(f)
+		hasNotStartedThere := peer.has(levels.Fault{Kind: levels.FaultStart, Name: f.Unit}) && n.restartMayHelp(f)
 		isRestarting := f.IsOfMaster() && f.isRestarting()
 		staysAnyway := f.IsOfMaster() && allowed.at == never || isRestarting
-		if !isShared && (staysAnyway || isSilentThere) { // a shared one is part of the peer's handicap already
+		if !isShared && staysAnyway { // a shared one is part of the peer's handicap already
 			assumed = assumed.Plus(f.handicap)
 		}
 		moves[i] = Move{To: peer.Node, Cause: f, due: allowed.
 			unless(!mayTakeOver, ruleNoSuccessor).
-			unless(isShared, ruleSameFault).
-			unless(isRestarting, levels.RuleRestarting).
-			unless(isSilentThere, ruleSilentNetwork)}
+			unless(isShared || hasNotStartedThere, ruleSameFault).
+			unless(isRestarting, levels.RuleRestarting)}
 	}
 	theirs := peer.Standing.Handicap.Plus(assumed)
 	mayBeBetter := theirs == own || peer.MayClaim // the faults of an unheard node may have ended
@@ -169,22 +161,15 @@ func (n *Facts) weighMove(move *Move, peer *peerFacts, assumed, own levels.Handi
 		move.failures = 1
 	}
 	d := move.after(n.ownFaultTime(peer, f))
-	risksClients := standing.Doubted.AffectsClients() && !f.handicap.AffectsClients()
-	mayBeAsBad := standing.Handicap.Plus(assumed).Plus(standing.Doubted) >= own
-	canPeerTell := !f.runsHereAlone && !f.check.NeverPassed
-	if mayBeAsBad && !risksClients && canPeerTell { // its verdict will show whether the move gains anything
+	switch mayBeAsBad := standing.Handicap.Plus(assumed).Plus(standing.Doubted) >= own; {
+	case standing.Doubted.AffectsClients() && !f.handicap.AffectsClients(): // clients could only lose
+		d = d.notBefore(never, ruleDoubt)
+	case mayBeAsBad && !f.runsHereAlone && !f.check.NeverPassed: // its verdict will show whether the move gains anything
 		d = d.notBefore(f.since.Add(doubtTime+f.timing.RiseLag), ruleDoubt)
-		if f.check.sensor().NeedsReplies() { // clients may be served, so a node that has just booted gets the time for its own verdict
-			d = d.notBefore(peer.AbleSince.Add(doubtTime+f.timing.RiseLag), rulePingDoubt)
-		}
-	} else { // no verdict will come, so a doubtful peer gets the role only if nothing else helps
-		d = d.unless((move.expected >= own || peer.isSuspectFor(f)) && !n.needsMove(f), ruleRestartFirst)
 	}
-	if remembered >= own && !n.isAnew(f) { // only a repair of the peer would make it better
-		d = d.notBefore(f.since.Add(busyTime), ruleFailedPeer).notBefore(n.warmUpEnd(f), ruleWarmUp)
-		if peer.hasFailedWith(f) || f.wasGivenUpFor { // else two faults would cause endless failovers
-			d = d.notBefore(n.nextTurn(f), levels.RuleNextTurn)
-		}
+	hasFailedBefore := peer.hasFailedWith(f) || f.wasGivenUpFor // the latter, or two faults would cause endless failovers
+	if hasFailedBefore && remembered >= own && !n.isAnew(f) {   // only a repair of the peer would make it better
+		d = d.notBefore(n.nextTurn(f), levels.RuleNextTurn)
 	}
 	if peer.IsLastResort { // any other node goes first
 		move.expected = ^levels.Handicap(0)
@@ -199,59 +184,25 @@ func (n *Facts) weighMove(move *Move, peer *peerFacts, assumed, own levels.Handi
 	move.at = max(move.at, n.now) // of the moves that are due, the one to the best node wins
 }
 
-// isSuspectFor reports whether the services of the master have failed on the node, so that a restart in place is the better first try.
-func (p *peerFacts) isSuspectFor(f *Fault) bool {
-	return p.Standing.GaveUp && f.IsOfMaster() || slices.ContainsFunc(p.Faults, func(other levels.Fault) bool {
-		return other.Kind == levels.FaultStart
-	})
-}
-
-// warmUpEnd returns how long a restarted unit may still take for its first answer, if a move would interrupt other services, and else 0.
-func (n *Facts) warmUpEnd(f *Fault) levels.Instant {
-	if at := n.restartTime(f).at; at != never && f.check.SinceStart && !f.isAtWork() && n.servesDespite(f) {
-		return at
-	}
-
-	return 0
-}
-
 // ownFaultTime returns when the fault is known to affect only this node. The peer may notice the beginning of a shared fault later, and its
 // end earlier. A failover during either gap would interrupt clients for nothing.
 func (n *Facts) ownFaultTime(peer *peerFacts, f *Fault) due {
-	d := due{}.notBefore(f.since.Add(f.grace), ruleSlowStart).after(f.workEnd())
-	if n.hasRun { // it gives the role back without asking the peer
+	d := due{f.since.Add(f.grace), ruleSlowStart}.after(f.workEnd())
+	if n.hasRun { // it gives the role back without asking the peer, and may not know yet that an operator has chosen it
 		d = d.notBefore(n.runStarted.Add(riseTime), ruleNewMaster)
 	}
 	if f.runsHereAlone { // the peer will never notice it
 		return d
 	}
-	noticed := due{max(f.since, peer.AbleSince), ruleSettling}
-	for i := range n.peers {
-		if other := &n.peers[i]; f.timing.FallLag > 0 && other.has(f.Fault) { // two nodes have it, so the peer's next attempt may fail too
-			noticed = noticed.notBefore(other.WorsenedAt.Add(f.timing.FallLag), ruleSpreading)
-		}
-	}
-	if peer.AbleSince > f.since { // an agent that was stopped returns with its old verdicts
-		noticed = noticed.notBefore(peer.AbleSince.Add(f.timing.RiseLag), ruleOldVerdicts)
-	}
 	if f.handicap <= levels.HandicapHalfService { // no client waits for this move
-		noticed.at = noticed.at.Add(settleTime)
-	} else if noticed.rule == ruleSettling {
-		noticed = due{}
+		d = d.notBefore(f.since.Add(settleTime), ruleSettling)
+	}
+	// There is no wait if the peer had the fault long before this node, as with a check that passes only on the primary of a database.
+	if lag := f.timing.RiseLag + riseTime; peer.ImprovedAt > f.since && peer.WorsenedAt.Add(lag) >= f.since {
+		d = d.notBefore(peer.ImprovedAt.Add(lag), ruleEnding)
 	}
 
-	return d.after(noticed).notBefore(peer.sharedEndTime(f), ruleEnding)
-}
-
-// sharedEndTime gives a fault that has just ended on the peer the time to end here too. There is no wait if the peer had the fault long
-// before this node, as with a check that passes only on the primary of a database.
-func (p *peerFacts) sharedEndTime(f *Fault) levels.Instant {
-	lag := f.timing.RiseLag + riseTime
-	if p.ImprovedAt <= f.since || p.WorsenedAt.Add(lag) < f.since {
-		return 0
-	}
-
-	return p.ImprovedAt.Add(lag)
+	return d
 }
 
 // letGoTime returns when a master steps down for a node that it cannot reach. If that node is dead, all services stop in vain, so the fault
@@ -261,20 +212,13 @@ func (n *Facts) letGoTime(peer *peerFacts, f *Fault) due {
 	isOld := peer.IsTwin && f.since <= n.masterSince && !n.hasFailedMove
 	hasSteppedDownInVain := f.wasLetGoFor && !n.wasSteady(f)
 	isTried := isOld || n.hasRun || hasSteppedDownInVain
-	hasLostOnlyPeer := len(n.peers) == 1 && n.hasLostPeer
-	areAllPortsDead := n.judgesPort(f) && n.standing.Answered == 0
 	isCertain := n.isDown(f) || n.judgesPort(f)
 	d := due{}.
 		unless(!isCertain || !f.handicap.AffectsClients(), ruleUncertain).
-		unless(isTried && n.servesDespite(f), ruleSteppedDown).
-		unless(f.check.isOfReach() && hasLostOnlyPeer, rulePeerLost).    // another network shows that the peer is gone
-		unless(isTried && peer.IsTwin && areAllPortsDead, ruleDeadPorts) // this node could not see the peer take over
-	switch {
-	case isTried:
+		unless(isTried && n.servesDespite(f), ruleSteppedDown)
+	if isTried {
 		return d.notBefore(n.masterSince.Add(roundTime), ruleSteppedDown)
-	case peer.ClaimSince > f.since.Add(riseTime): // it has just become a choice, and may soon be heard
-		return d.notBefore(peer.ClaimSince.Add(riseTime), ruleReturnedPeer)
-	default:
-		return d
 	}
+
+	return d
 }

@@ -19,14 +19,12 @@ const (
 // The rules that forbid or delay a restart in place.
 const (
 	ruleNoUnit       levels.Rule = "no unit"
-	ruleMissingUnit  levels.Rule = "missing unit"
 	ruleHeld         levels.Rule = "held"
 	ruleOtherJob     levels.Rule = "other job"
 	ruleLowerLevel   levels.Rule = "lower level"
-	ruleOtherGroup   levels.Rule = "other group"
 	ruleRestartDelay levels.Rule = "restart delay"
-	ruleOtherStop    levels.Rule = "other stop"
 	ruleStillAnswers levels.Rule = "still answers"
+	ruleWarmUp       levels.Rule = "warm-up"
 	ruleStopped      levels.Rule = "stopped"
 	ruleUpgrade      levels.Rule = "upgrade"
 	ruleSideEffect   levels.Rule = "side effect"
@@ -38,8 +36,7 @@ func (f *Fault) restartVeto() due {
 
 	return due{}.
 		unless(f.isBlocking, ruleHeld). // the policy of the run decides
-		unless(isGone, ruleMissingUnit).
-		unless(f.Unit == "" || !f.isOfActiveTarget, ruleNoUnit).
+		unless(f.Unit == "" || !f.isOfActiveTarget || isGone, ruleNoUnit).
 		unless(f.check.isWeak(), ruleWeakCheck). // the check may be wrong
 		unless(f.awaitsVerdict(), ruleNoVerdict) // the unit may still be starting
 }
@@ -51,9 +48,8 @@ func (n *Facts) restartTime(f *Fault) due {
 	isOfRole := f.Target.Group == levels.RoleMaster.String() || f.Target.Group == levels.RoleVice.String()
 	d := f.restartVeto().
 		unless(n.awaitsSync(f), ruleOtherJob).
-		unless(isOfRole && !n.isMasterKnown, ruleNoLease).          // another node may have the role by now
-		unless(f.isBlocked && !f.course.isStuck, ruleLowerLevel).   // only another kill shows that a stuck one has stopped
-		unless(f.isAtWork() && f.followsOtherGroup, ruleOtherGroup) // it only looks broken, because it has the clients of that group
+		unless(isOfRole && !n.isMasterKnown, ruleNoLease).       // another node may have the role by now
+		unless(f.isBlocked && !f.course.isStuck, ruleLowerLevel) // only another kill shows that a stuck one has stopped
 	if f.Kind == levels.FaultStopped {
 		return d.after(n.startTime(f))
 	}
@@ -103,15 +99,11 @@ func (n *Facts) delayAfterRestart(f *Fault) due {
 
 // stillAnswersUntil gives a unit that still works the time in which the cause may turn out to lie elsewhere. A master without a standby
 // and beside no stop could learn nothing by waiting.
-func (n *Facts) stillAnswersUntil(f *Fault) (d due) {
-	if n.interruption.until != 0 || !n.isMaster {
-		d = d.notBefore(n.interruption.until.Add(busyTime-interruptionGrace), ruleOtherStop).notBefore(f.since.Add(busyTime), ruleStillAnswers)
+func (n *Facts) stillAnswersUntil(f *Fault) due {
+	if n.isMaster && n.interruption.until == 0 && !n.hasPeer(func(peer *peerFacts) bool { return peer.CanTakeOver }) {
+		return due{}
 	}
-	for i := range n.peers {
-		if peer := &n.peers[i]; peer.CanTakeOver {
-			d = d.notBefore(f.since.Add(busyTime), ruleStillAnswers).notBefore(peer.sharedEndTime(f), ruleEnding)
-		}
-	}
+	lastStop := n.interruption.until.Add(-interruptionGrace)
 
-	return d
+	return due{max(f.since, lastStop).Add(busyTime), ruleStillAnswers}
 }

@@ -67,10 +67,10 @@ func (n *Facts) rowOf(f *Fault) row {
 		return row{ruleRestartOnly, never, atOnce}
 	case n.wasForced && f.since <= cmp.Or(n.electedAt, n.masterSince): // an operator has chosen this node although it had the fault
 		return row{ruleForced, n.forcedMoveTime(f), atOnce}
-	case n.isShared(f) && (n.dampedUntil == 0 || !n.followsAddress(f)): // only a try shows a repair, unless the clients bring the fault
+	case n.isShared(f) && (f.dampedUntil == 0 || !n.followsAddress(f)): // only a try shows a repair, unless the clients bring the fault
 		return row{ruleDownEverywhere, n.nextTurn(f), atOnce}
-	case n.dampedUntil != 0 && n.canWait(f):
-		return row{ruleFlapLimit, n.dampedUntil, atOnce}
+	case f.dampedUntil != 0 && n.canWait(f):
+		return row{ruleFlapLimit, f.dampedUntil, atOnce}
 	default:
 		return row{ruleOwnFault, atOnce, atOnce}
 	}
@@ -127,7 +127,7 @@ func (n *Facts) heedsEarlierTry(f *Fault) bool {
 	case n.isDown(f): // a fact of this node, such as a unit that does not start
 		return false
 	case n.isMeasuredElsewhere(f): // the present results count, until flap_limit shows that they mislead
-		return n.dampedUntil != 0 && !n.isAnew(f)
+		return f.dampedUntil != 0 && !n.isAnew(f)
 	default: // each hiccup of a shared backend would otherwise stop a process that still serves its other clients
 		return f.isAtWork() || !n.isAnew(f)
 	}
@@ -187,5 +187,5 @@ func (n *Facts) nextTurn(f *Fault) levels.Instant {
 
 // canWait reports whether the limit of moves applies to a fault. It does not to an outage that only a move can end.
 func (n *Facts) canWait(f *Fault) bool {
-	return !f.handicap.AffectsClients() || n.restartMayHelp(f) || n.followsAddress(f)
+	return !f.handicap.AffectsClients() || n.restartMayHelp(f) && !n.isMeasuredElsewhere(f) || n.followsAddress(f)
 }

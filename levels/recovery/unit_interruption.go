@@ -106,7 +106,7 @@ func (s *Units) endInterruption() {
 // isAwaited reports whether the member is stopped, and the other services wait for it on this node: it will be started again, or no other
 // node runs it.
 func (n *Node) isAwaited(e *end) bool {
-	isRequiredAndStopped := e.Outcome == levels.OutcomeDone && !n.IsOptional(e.Target, e.Unit)
+	isRequiredAndStopped := e.Outcome == levels.OutcomeDone && n.hasClients(e.Target, e.Unit)
 
 	return isRequiredAndStopped && (!e.unit.staysStopped() || n.isOfMasterAlone(e.Target, e.Unit))
 }

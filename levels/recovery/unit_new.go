@@ -1,9 +1,16 @@
 package recovery
 
-import "github.com/cssc-ha/cssc/levels"
+import (
+	"time"
+
+	"github.com/cssc-ha/cssc/levels"
+)
 
 // A service that was added to the cluster and has never run on any node probably has a mistake, which every node would show. No client
 // depends on it yet. So it is only restarted: it moves no role, marks no node, and keeps only other new services from starting.
+
+// trialTime is how long a service without a check must stay up. With Type=simple it is active before it has read its files.
+const trialTime = time.Second
 
 // novelty says whether a service has ever run.
 type novelty struct {
@@ -60,8 +67,7 @@ func (s *Units) HasRun(name string) bool {
 	return n.isListed && n.trial == proven
 }
 
-// FollowNewServices counts a service as having run once its checks pass. Without any it must last for a while, because with Type=simple it
-// is active before it has read its files. Only a node at rest observes its units.
+// FollowNewServices counts a service as having run once its checks pass. Only a node at rest observes its units.
 func (s *Supervision) FollowNewServices(work *Work, isAtRest bool) {
 	for _, u := range s.all {
 		if !u.novelty.isListed {
@@ -74,8 +80,8 @@ func (s *Supervision) FollowNewServices(work *Work, isAtRest bool) {
 		case isUp && hasCheck:
 			s.noteHasRun(u)
 		case isUp && u.novelty.trial == untried:
-			u.novelty = novelty{isListed: true, trial: onTrial, provenAt: s.Now.Add(busyTime), forgetAt: s.Now.Add(s.memory())}
-		case !isUp && u.novelty.trial == onTrial:
+			u.novelty = novelty{isListed: true, trial: onTrial, provenAt: s.Now.Add(trialTime), forgetAt: s.Now.Add(s.memory())}
+		case u.hasEnded() && u.novelty.trial == onTrial:
 			u.novelty = novelty{isListed: true}
 		}
 	}

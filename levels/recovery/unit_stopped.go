@@ -86,7 +86,7 @@ func (i *incident) beginStop(member *levels.Member) {
 func (s *Supervision) keepsStop(e *end) bool {
 	isStopped := e.Outcome == levels.OutcomeDone || e.Outcome == levels.OutcomeWaiting && s.interruption.hasJob
 
-	return isStopped && e.unit.stop != notStopped && s.isOfMasterAlone(e.Target, e.Unit) && !s.IsOptional(e.Target, e.Unit)
+	return isStopped && e.unit.stop != notStopped && s.isOfMasterAlone(e.Target, e.Unit) && s.hasClients(e.Target, e.Unit)
 }
 
 // An operator may stop a unit to restore its files, so the node must not start it by accident. That could happen in three ways: by

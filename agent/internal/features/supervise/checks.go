@@ -295,9 +295,6 @@ func (p *checkPart) ofOtherGroups() (node machine.ChecksObserved) {
 	for _, m := range p.Family.Members() {
 		if status := m.Status(); status != nil && status.Role == levels.RoleMaster && len(p.source.OfNode.Units) > 0 {
 			node.NodeHealth.HasClients = true
-			if status.Recovery.SharedWith != "" {
-				node.NodeHealth.Followed = append(node.NodeHealth.Followed, status.Recovery.SharedFault.Name)
-			}
 		}
 	}
 

@@ -102,6 +102,7 @@ func (idleUnits) Ended(context.Context, []string) ([]levels.Member, error) { ret
 func (idleUnits) Restart(context.Context, string) error                          { return nil }
 func (idleUnits) ForgetExits([]string)                                           {}
 func (idleUnits) ShareServers(serviceunit.Servers) map[string]serviceunit.Server { return nil }
+func (idleUnits) FailedReload(context.Context, []string) string                  { return "" }
 func (idleUnits) Unanswered() []serviceunit.Unanswered                           { return nil }
 func (idleUnits) ReloadUnit(context.Context, string) (string, error)             { return "", nil }
 func (idleUnits) Probe(context.Context, string, bool) (bool, string, error)      { return false, "", nil }

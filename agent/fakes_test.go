@@ -167,6 +167,8 @@ func (f *fakeUnits) SliceUses(context.Context, []string) ([]serviceunit.SliceUse
 	return f.sliceUses, nil
 }
 
+func (*fakeUnits) FailedReload(context.Context, []string) string { return "" }
+
 func (f *fakeUnits) Unanswered() []serviceunit.Unanswered {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -64,7 +64,7 @@ const (
 const (
 	ProblemTargetStopped      ProblemKind = "target-stopped"       // a target was stopped, but not by the agent
 	ProblemUnitMasked         ProblemKind = "unit-masked"          // a unit is masked
-	ProblemUnitWarning        ProblemKind = "unit-warning"         // an address, a route or a resource reports a warning, or a job has failed
+	ProblemUnitWarning        ProblemKind = "unit-warning"         // an address, a route or a resource warns, or a job or a reload has failed
 	ProblemCallbackUnreached  ProblemKind = "callback-unreached"   // a callback is never called, because its unit does not run at that level
 	ProblemUnitSlow           ProblemKind = "unit-slow"            // the node waits for a unit that takes long to start or stop
 	ProblemUnitUnanswered     ProblemKind = "unit-unanswered"      // an active unit accepts no connections, or has lost its port

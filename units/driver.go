@@ -48,6 +48,8 @@ type Driver struct {
 	attempts sync.Map
 	// cancellations maps a unit to the monotonic time at which something else has last canceled its job.
 	cancellations sync.Map
+	// reloaded has the units that FailedReload need not read, because no job of theirs has failed since it did.
+	reloaded sync.Map
 	// packages reads what the package manager does to the units.
 	packages func(units []packagelock.Unit) levels.PackageActivity
 	// progress maps a levels.TaskID to its *progressWatch.
@@ -154,6 +156,7 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 			d.noteCanceledJob(unit)
 		case "failed":
 			d.link.ends.jobFailed(unit, id)
+			d.reloaded.Delete(unit)
 		}
 		target, _ := parseTarget(unit)
 		isTarget := isTargetOf(d.link.options.Group, unit)

@@ -708,7 +708,7 @@ unit-slow           warning  the node waits for a unit that takes long to start 
 unit-stopped        warning  a unit was stopped, but not by the agent
 unit-unanswered     warning  an active unit accepts no connections, or has lost its port
 unit-unstartable    error    systemd cannot start a unit because of its file
-unit-warning        warning  an address, a route or a resource reports a warning, or a job has failed
+unit-warning        warning  an address, a route or a resource warns, or a job or a reload has failed
 units-outdated      error    the generated units do not match the active configuration
 unknown-node        warning  the node is not in the node table
 unknown-request     warning  the release of the node does not know the request

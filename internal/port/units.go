@@ -41,6 +41,7 @@ type Units interface {
 	// ForgetExits keeps the past exits of the units from adding up to a restart loop.
 	ForgetExits(units []string)
 	Unanswered() []serviceunit.Unanswered
+	FailedReload(ctx context.Context, units []string) string
 	SliceUses(ctx context.Context, members []string) ([]serviceunit.SliceUse, error)
 	ShareServers(known serviceunit.Servers) map[string]serviceunit.Server
 	// StatusTexts returns what those of the services that are active have reported by STATUS=, see sd_notify(3).

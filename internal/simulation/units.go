@@ -275,6 +275,8 @@ func (unitsPort) ForgetExits([]string) {}
 
 func (unitsPort) Unanswered() []serviceunit.Unanswered { return nil }
 
+func (unitsPort) FailedReload(context.Context, []string) string { return "" }
+
 func (unitsPort) ShareServers(serviceunit.Servers) map[string]serviceunit.Server { return nil }
 
 // ReloadUnit gives a shared unit its new list.

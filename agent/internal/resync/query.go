@@ -40,6 +40,8 @@ type Query struct {
 	Ended    []levels.Member
 	// Unanswered are those that are active, but leave their clients without an answer.
 	Unanswered []serviceunit.Unanswered
+	// FailedReload is one of them whose last reload has failed.
+	FailedReload string
 	// SliceUses are the members whose work belongs in a slice.
 	SliceUses []serviceunit.SliceUse
 	// KnownServers is the argument of ShareServers, and OwnServers its result.
@@ -111,6 +113,7 @@ func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Dur
 		q.Clients.Starts = units.Starts(ctx, q.Clients.Units)
 	}
 	if q.Err == nil {
+		q.FailedReload = units.FailedReload(ctx, q.Observed)
 		q.SliceUses, q.Err = units.SliceUses(ctx, MemberUnits(q.Members))
 	}
 	if q.Err == nil && len(q.Reporters) > 0 {

@@ -229,6 +229,7 @@ const (
 	OrResume            = "; to end the pause: cssc resume"
 	MemberFailed        = "[member-failed] %s of %s %s: %s; to find the cause: {journalctl -b -u %[5]s}; to start it again: {%[6]s}"
 	KeepsFailing        = "[member-failed] on %s, %s fails again after each restart or failover; to find the cause, run there: {journalctl -b -u %[3]s}"
+	ReloadFailed        = "[unit-warning] on %s, the last reload of %s has failed, so its next start may fail too; correct the cause and reload it again; to find the cause, run there: {journalctl -b -u %[3]s}"
 	SliceHasNoProcess   = "%[1]s has no process, so its work has ended, or runs where a lost lease cannot stop it; for Compose, give every service in its file the line cgroup_parent: %[1]s"
 	SliceEmpty          = "[slice-empty] on %s, %s is active, but %[3]s has no process, so its work has ended, or can run on two nodes after a failover; for Compose, give every service in its file the line cgroup_parent: %[3]s, and restart it; to see where the work runs, run there: {systemd-cgls}"
 	AcceptsNobody       = "[unit-unanswered] on %s, %s accepts none of the connections that wait at port %d; to see what it does, run there: {systemctl status %[4]s}; for a failover after a hang, give it an HTTP or command check"

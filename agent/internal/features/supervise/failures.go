@@ -42,6 +42,8 @@ type failures struct {
 	Unanswered serviceunit.Unanswered `json:"unanswered,omitzero"`
 	// MoreUnanswered follow the first. They are not in the digest, which nodes of 0.7 verify, so the other nodes keep asking for them.
 	MoreUnanswered []serviceunit.Unanswered `json:"more_unanswered,omitempty"`
+	// Reload is a unit whose last reload has failed. It is not in the digest either.
+	Reload string `json:"reload,omitempty"`
 	// EmptySlice is a service that runs although its slice has no process.
 	EmptySlice serviceunit.SliceUse `json:"empty_slice,omitzero"`
 }
@@ -54,7 +56,7 @@ func (f failures) marks() (marks string) {
 	if f.Routes != "" {
 		marks += routesMark
 	}
-	if f.Unit != "" || f.Wait.Unit != "" || f.Unanswered.Unit != "" || f.EmptySlice.Unit != "" {
+	if f.Unit != "" || f.Wait.Unit != "" || f.Unanswered.Unit != "" || f.EmptySlice.Unit != "" || f.Reload != "" {
 		marks += unitMark
 	}
 	if marks == "" {
@@ -205,9 +207,9 @@ func (p *failurePart) fetch(node levels.NodeID, other *peerFailures) {
 				return
 			}
 			other.failures = answer
-			other.askAt = timers.If(answer.Unanswered.Unit != "", p.Clock().Add(resync.ProblemInterval))
+			other.askAt = timers.If(answer.Unanswered.Unit != "" || answer.Reload != "", p.Clock().Add(resync.ProblemInterval))
 			for _, text := range []*string{
-				&other.Hooks, &other.Routes, &other.Unit, &other.Wait.Unit, &other.EmptySlice.Unit, &other.EmptySlice.Slice,
+				&other.Hooks, &other.Routes, &other.Unit, &other.Wait.Unit, &other.EmptySlice.Unit, &other.EmptySlice.Slice, &other.Reload,
 			} {
 				*text = peer.Clean(*text)
 			}
@@ -245,6 +247,10 @@ func (f failures) put(found *problems.Registry, node levels.NodeID, group string
 			problem = problems.Of(advice.ListensNotYet, node, u.Unit, u.Port, shell.Quote(u.Unit))
 		}
 		found.Put("port of "+u.Unit+" on "+string(node), problem.WithNode(node).WithUnit(u.Unit))
+	}
+	if f.Reload != "" {
+		problem := problems.Of(advice.ReloadFailed, node, f.Reload, shell.Quote(f.Reload))
+		found.Put("reload on "+string(node), problem.WithNode(node).WithUnit(f.Reload))
 	}
 	if use := f.EmptySlice; use.Unit != "" {
 		found.Put("slice on "+string(node), problems.Of(advice.SliceEmpty, node, use.Unit, use.Slice).WithNode(node).WithUnit(use.Unit))

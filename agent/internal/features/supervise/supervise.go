@@ -88,6 +88,7 @@ func (f *feature) joinResync(query *resync.Query) host.Resync {
 			f.Problems.ApplyUnstartable(query.Unstartable)
 			f.failures.take(query.Reported)
 			f.failures.takeUnanswered(query.Unanswered)
+			f.failures.own.Reload = query.FailedReload
 			f.reported = query.Reported
 			f.sliceUses = query.SliceUses
 			f.failures.own.EmptySlice, _ = lists.Find(f.sliceUses, func(use serviceunit.SliceUse) bool { return use.IsOverdue })

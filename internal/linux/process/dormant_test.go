@@ -1,12 +1,15 @@
 package process
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cssc-ha/cssc/integration/lab"
 )
 
 func TestOnlyWaitsWithoutALimitAreDormant(t *testing.T) {
@@ -38,9 +41,13 @@ func TestProcessWithANetworkSocketIsNotDormant(t *testing.T) {
 			t.Fatal(err)
 		}
 		pid := command.Process.Pid
-		for end := time.Now().Add(time.Minute); !strings.Contains(waitOf(pid), "sigsuspend") && time.Now().Before(end); {
-			time.Sleep(10 * time.Millisecond)
-		}
+		lab.Eventually(t, time.Minute, "the wait for a signal", func() error {
+			if wait := waitOf(pid); !strings.Contains(wait, "sigsuspend") {
+				return fmt.Errorf("it is in %q", wait)
+			}
+
+			return nil
+		})
 		if got := IsDormant(pid); got != want {
 			t.Errorf("%s: got %t in %s", family, got, waitOf(pid))
 		}

@@ -166,8 +166,13 @@ func (j *judge) noteProgramStop(u *unit) {
 }
 
 func (j *judge) mayBeLeaving(m *machine) bool {
-	return j.world.operator.nodes[m.index].mayHaveLeft() || m.system.isPreparing || m.system.isStopping || !j.reference().IsEligible(m.name) ||
-		slices.ContainsFunc(j.world.operator.orders, func(o *order) bool { return o.step.Kind == "rolling-reboot" || o.step.Kind == "merge" })
+	o := &j.world.operator
+	mayReachNode := func(one *order) bool { // also if the node has booted since the command
+		return slices.Contains([]string{"shutdown-all", "rolling-reboot", "merge"}, one.step.Kind) && o.lasts(one)
+	}
+
+	return o.nodes[m.index].mayHaveLeft() || m.system.isPreparing || m.system.isStopping || !j.reference().IsEligible(m.name) ||
+		slices.ContainsFunc(o.orders, mayReachNode)
 }
 
 // hasDemoted reports whether the agent has accepted the success of both demote calls, and the node has not been promoted since.

@@ -60,7 +60,7 @@ func (a advice) inGroup(hasFlag bool) advice {
 	return a
 }
 
-// runnerOf returns a node that should run the service, this one if possible. cssc finds it in the same way.
+// runnerOf returns a node that should run the service, if possible one on which it does not work. cssc acts on all of them.
 func (m *machine) runnerOf(service string) *machine {
 	wants := func(one *machine) bool {
 		status := one.freshStatus(context.Background())
@@ -68,11 +68,12 @@ func (m *machine) runnerOf(service string) *machine {
 		return status != nil &&
 			slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool { return s.Unit == unitOf(service) && s.Wanted })
 	}
-	if wants(m) {
+	lacks := func(one *machine) bool { return wants(one) && !one.system.systemd.unit(unitOf(service)).works() }
+	if lacks(m) {
 		return m
 	}
 
-	return cmp.Or(m.world.find(wants), m)
+	return cmp.Or(m.world.find(lacks), m.world.find(wants), m)
 }
 
 // adviceIn returns the commands in a text that the operator has read on a machine. A failover belongs on a healthy node, and one that

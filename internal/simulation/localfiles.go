@@ -27,6 +27,8 @@ type localFiles struct {
 	steadySince time.Duration
 	// isWaived reports that the operator may have deleted its in-sync set, isDeleted that this has succeeded.
 	isWaived, isDeleted bool
+	// deletedIn is the epoch of that deletion. A statement may bring back a cluster state from before it.
+	deletedIn int
 }
 
 // savedFile is the first one that a run of a service has saved.
@@ -244,7 +246,14 @@ func (j *judge) misreportsFiles(m *machine, status *levels.Status) bool {
 		return f.service != history.Exporter && f.owed != nil && f.owed.isDue() && f.owed.epoch == j.ledger.epoch
 	}
 
-	return isNamed && !j.mayHaveFileSet() || !isNamed && slices.ContainsFunc(j.files, isOwed)
+	isBack := func(f *localFiles) bool {
+		return f.isDeleted && f.deletedIn != j.ledger.epoch && len(m.savedState().InSync[agreed.LocalSet(unitOf(f.service))].Nodes()) > 0
+	}
+	if isNamed {
+		return !j.mayHaveFileSet() && !j.limit("older-state", slices.ContainsFunc(j.files, isBack))
+	}
+
+	return slices.ContainsFunc(j.files, isOwed)
 }
 
 // lacksOptional reports whether a master does not run the optional service, although no other machine has files of it.
@@ -273,7 +282,10 @@ func (s shell) deleteFileSet(ctx context.Context, service string) error {
 		return err
 	})
 	files.isWaived = wasWaived || !hadNoEffect(err)
-	files.isDeleted = files.isDeleted || err == nil && hadSet && !s.world.judge.ever["available"]
+	if err == nil && hadSet && !s.world.judge.ever["available"] {
+		files.isDeleted = true
+		files.deletedIn = s.world.judge.ledger.epoch
+	}
 
 	return err
 }

@@ -107,7 +107,14 @@ func (u *unit) isChecked() bool {
 func (j *judge) hasUnseenFault(m *machine, service string) bool {
 	return j.world.hasUnit(func(u *unit) bool {
 		return u.short == service && u.isActive() && u.system.isMasterOr(m) &&
-			(u.isHung && (!u.isChecked() || !j.ever["passed"]) || u.system.hidesPort())
+			(u.isHung && (!u.isChecked() || !j.ever["passed"]) || u.system.hidesPort() || u.system.hasLostLastAnswer())
+	})
+}
+
+// hasLostLastAnswer reports whether a port has died while the gateway was silent. Its check has had only one node to ask ever since.
+func (s *system) hasLostLastAnswer() bool {
+	return !s.reachesClients() && s.process != nil && slices.ContainsFunc(s.process.checkers, func(c *checker) bool {
+		return slices.ContainsFunc(c.checks, func(k *check) bool { return k.watchesOneNode && k.hasLostAnswers })
 	})
 }
 

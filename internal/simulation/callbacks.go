@@ -68,9 +68,13 @@ func (j *judge) keepsLease(m *machine) bool {
 	return m.hasLease() && j.world.now()-j.node(m).lostMajorityAt >= j.calmTime() && j.hasMajority(m) && m.hasGoodDisk()
 }
 
-// mayPassFailures reports whether the operator has let a sequence continue without a callback.
-func (j *judge) mayPassFailures() bool {
-	return j.ever["promote_failure=continue"] || j.ever["init_failure=continue"] || slices.Contains(j.world.operator.notes, "did:sequence")
+// mayPassFailures reports whether the operator lets a sequence of the machine continue without a callback.
+func (j *judge) mayPassFailures(s *system) bool {
+	o := &j.world.operator
+	isSkip := func(one *order) bool { return one.step.Kind == "sequence" && !one.step.Has("retry") && o.lasts(one) }
+
+	return s.run.settings["promote_failure"] == "continue" || s.run.settings["init_failure"] == "continue" || s.hasSkipped ||
+		slices.ContainsFunc(o.orders, isSkip)
 }
 
 // noteCall precedes each call of a program.
@@ -90,7 +94,7 @@ func (j *judge) noteCall(g *program, c *call) {
 		j.fail(InvariantLeftAlone, "needless-call", m, "replays %v to %s", c.Position, u.short)
 	}
 	if first := u.callbackLevels(c.Position.Sequence)[0]; u.isMandatoryTier() && c.leadsToMaster() && first < c.Position.Level &&
-		!j.hasFinished(g.calls, first, c) && !j.mayPassFailures() {
+		!j.hasFinished(g.calls, first, c) && !j.mayPassFailures(u.system) {
 		j.fail(InvariantInOrder, "skipped-call", m, "calls %s at %v before its process has finished level %v", u.short, c.Position, first)
 	}
 	j.checkOrder(u, c, isEnding)
@@ -127,7 +131,7 @@ func (j *judge) isCatchingUpBelow(g *program, next *call) bool {
 // isAwaited reports whether the earlier callbacks of a unit must precede a call.
 func (j *judge) isAwaited(u *unit, c *call) bool {
 	switch s := u.system; {
-	case !u.isMandatoryTier() || u.knownAt == 0 || !isWanted(s.run.settings, u.short) || j.mayPassFailures():
+	case !u.isMandatoryTier() || u.knownAt == 0 || !isWanted(s.run.settings, u.short) || j.mayPassFailures(s):
 		return false
 	case c.Position.Sequence == levels.Demote:
 		return u.isPrimary() && u.isActive() && j.keepsLease(s.machine)

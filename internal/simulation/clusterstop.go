@@ -46,7 +46,8 @@ func (j *judge) checkRemoval(primary *unit, removed []levels.NodeID) {
 		standby := j.world.machine(string(node))
 		operation, exists := standby.shutdown()
 		isOfAll := strings.HasPrefix(operation.Reason, levels.ClusterReason(levels.OperationClusterShutdown, ""))
-		if exists && isOfAll && primary.startedAt < j.ledger.allStoppedAt && !j.hasSeen(standby, "wiped") {
+		isWiped := j.node(standby).blankAt != 0
+		if exists && isOfAll && primary.startedAt < j.ledger.allStoppedAt && !isWiped {
 			text := fmt.Sprintf("the shutdown of all nodes stops %s before the primary on %s, so its copy is stale", node, primary.system.name)
 			j.report(InvariantNothingLost, primary.system.machine, text, "lost:copy")
 		}

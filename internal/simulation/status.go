@@ -158,11 +158,13 @@ func (m *machine) runsServices() bool {
 
 func (m *machine) isFlawless() bool {
 	isAway := func(u *unit) bool { return u.isOutOfOrder() || u.isRunning() && !u.isActive() }
-	if m.lacksSharedUnit(func(u *unit) bool {
-		return u.isOutOfOrder() || !u.isActive() || m.cluster().world.judge.ever["wrong_check"]
-	}) {
+	if m.lacksSharedUnit(func(u *unit) bool { return u.isOutOfOrder() || !u.isActive() || m.cluster().hasWrongCheck() }) {
 		return false
 	}
 
-	return len(m.faults) == 0 && !m.world.judge.ever["wrong_check"] && m.runsServices() && !slices.ContainsFunc(m.system.systemd.units, isAway)
+	return len(m.faults) == 0 && !m.hasWrongCheck() && m.runsServices() && !slices.ContainsFunc(m.system.systemd.units, isAway)
+}
+
+func (m *machine) hasWrongCheck() bool {
+	return m.system != nil && m.system.run.settings.Has("wrong_check")
 }

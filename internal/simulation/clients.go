@@ -89,7 +89,7 @@ func (j *judge) ask(c *client) {
 		could := j.couldServe(m, c.service)
 		c.couldBeServed = c.couldBeServed || could
 		switch since := &c.owedSince[i]; {
-		case !could || !j.judgesService() || !j.isPlainChoice(m) || j.isBeyondPromise() || j.excusesOutage(m, c.service) || j.isStopHeld():
+		case !could || !j.judgesService() || !j.isPlainChoice(m) || j.isBeyondPromise() || j.excusesOutage(m, c.service) || j.awaitsOperator(m):
 			*since = 0
 		case *since == 0:
 			*since = now
@@ -102,7 +102,7 @@ func (j *judge) ask(c *client) {
 	case h == nil:
 	case j.countServices(j.isServed) >= h.served || !j.judgesService() || w.operator.hasWithdrawnNode(h.at):
 		c.harm = nil
-	case j.isStopHeld(), !h.isInVain && j.isBeyondPromise(): // so that the operator is asked
+	case j.awaitsOperator(h.machine), !h.isInVain && j.isBeyondPromise(): // so that the operator is asked
 		c.harm = nil
 	case j.excusesOutage(h.machine, c.service):
 		h.at = max(h.at, now)

@@ -24,11 +24,6 @@ func (j *judge) limit(name string, holds bool) bool {
 
 func (j *judge) excusesOutage(m *machine, service string) bool {
 	isSlow := func(u *unit) bool { return u.takesItsTime() && (u.isOfMaster || u.system.isMasterOr(m)) }
-	isKept := func(u *unit) bool {
-		isMissed := u.isOfMaster || u.isProgram() && u.stoppedAt < u.system.electedAt
-
-		return u.isKept && !u.isRunning() && (u.system.machine == m || isMissed && u.system.hasLease())
-	}
 	hasNeverRun := func(u *unit) bool {
 		return u.short == service && !j.ever["ran="+service] && u.system.hasLease() && u.has(faultBroken)
 	}
@@ -41,8 +36,19 @@ func (j *judge) excusesOutage(m *machine, service string) bool {
 	return j.except("slow-unit", j.world.hasUnit(isSlow) || slices.ContainsFunc(j.world.worlds, delaysShutdown)) ||
 		j.except("unseen-fault", j.hasUnseenFault(m, service)) ||
 		j.except("stuck-change", j.awaitsStuckStop(service)) || j.except("new-service", j.world.hasUnit(hasNeverRun)) ||
-		j.except("operators-word", j.hasFailedWithStop()) ||
-		j.except("operators-word", j.world.hasUnit(isKept) || j.isRecoveryForbidden(m) || j.lacksServiceByHand(service) || j.keepsCloneByHand())
+		j.except("operators-word", j.isRecoveryForbidden(m) || j.lacksServiceByHand(service) || j.keepsCloneByHand())
+}
+
+// awaitsOperator reports whether only a command can end the outage. Unlike excusesOutage, it leaves the status and its advice to be judged,
+// so it ends when the operator has followed that advice.
+func (j *judge) awaitsOperator(m *machine) bool {
+	isKept := func(u *unit) bool {
+		isMissed := u.isOfMaster || u.isProgram() && u.stoppedAt < u.system.electedAt
+
+		return u.isKept && !u.isRunning() && (u.system.machine == m || isMissed && u.system.hasLease())
+	}
+
+	return j.except("operators-word", j.world.hasUnit(isKept) || j.hasFailedWithStop() || j.isStopHeld())
 }
 
 // hasFailedWithStop reports whether a unit of the master is out of order since about the time at which the cluster has stopped a service.
@@ -68,14 +74,14 @@ func (j *judge) awaitsStuckStop(service string) bool {
 	})
 }
 
-// isStopHeld reports whether demote_failure = "hold" waits for a command. Unlike excusesOutage, it leaves the advice to be judged.
+// isStopHeld reports whether demote_failure = "hold" waits for a command.
 func (j *judge) isStopHeld() bool {
-	return j.except("operators-word", j.world.hasUnit(func(u *unit) bool {
+	return j.world.hasUnit(func(u *unit) bool {
 		isOverdue := u.hasOutlastedStop || u.state == unitDeactivating && j.world.now() >= u.stoppedAt+stopTimeout
 		policy := u.system.run.settings["demote_failure"]
 
 		return u.system.hasLease() && policy == "hold" && (isOverdue && u.isOfMaster || u.isInDemote() && u.hasFailedCall())
-	}))
+	})
 }
 
 func (m *machine) isMasterOr(other *machine) bool { return m == other || m.hasLease() }

@@ -98,7 +98,7 @@ func (j *judge) excusesPromise(p *prediction) bool {
 			return false
 		}
 
-		return j.except("unseen-fault", m.isErratic() || j.countServices(m.hasLatentFault) > 0) ||
+		return j.except("unseen-fault", m.isErratic() || j.countServices(m.hasLatentFault) > 0) || j.awaitsOperator(m) ||
 			j.countServices(func(service string) bool { return j.excusesOutage(m, service) }) > 0
 	}) != nil
 }

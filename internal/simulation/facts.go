@@ -11,10 +11,11 @@ import (
 //
 //	set:KEY=VALUE    the cssc.toml of self
 //	WHO:FAULT        a fault that is present, or "off"
-//	WHO:EVENT        wiped, declared-off, had:FAULT
+//	WHO:EVENT        wiped, declared-off, started-without-agent, had:FAULT
 //	WHO:says:KIND    a problem in its status
 //	had:FAULT        a fault of the clients' network at some time
 //	did:COMMAND      accepted at some time; refused:COMMAND although the status has named it
+//	tried:last-resort  in the present attempt to follow the advice
 func (j *judge) facts(subject *machine, given []string) []string {
 	list := slices.Concat(given, j.world.faults, j.world.hadFaults, j.world.operator.facts())
 	for key, value := range subject.settings() {

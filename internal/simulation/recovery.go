@@ -236,6 +236,7 @@ func (s *session) useLastResort(service string) bool {
 		master.powerOff()
 	}
 	a := advice{machine: m, step: history.Step{Kind: "failover", Words: []string{"last-resort"}}}.inGroup(w.group != "")
+	s.adviceNotes = append(s.adviceNotes, "tried:last-resort")
 	s.tried = append(s.tried, fmt.Sprintf("%v: %v", a, s.run(a.machine, a.step)))
 
 	return true

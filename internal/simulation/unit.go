@@ -307,6 +307,9 @@ func (u *unit) stopByHand(step history.Step) {
 			u.isRestarting = true // so the judge does not blame cssc for it
 			u.start()
 			u.isRestarting = false
+			if s.agent() == nil {
+				s.world.judge.noteEvent(s.machine, "started-without-agent")
+			}
 		}
 	})
 }

@@ -3,10 +3,14 @@ package soak_test
 import (
 	"fmt"
 	"maps"
+	"math/bits"
 	"slices"
 	"strings"
 	"testing"
 )
+
+// settlingKiB is what a heap may gain between the second and the last quarter of a run of any length.
+const settlingKiB = 16
 
 // sample has the figures of one moment, by their names.
 type sample map[string]int
@@ -32,7 +36,7 @@ func namesOf(samples []sample) []string {
 
 // growing returns the figures that never return in the last quarter to what they were in the second, and whose lowest value rises from
 // each quarter to the next. Caches and rings fill in the first quarter. A single step, such as a rotated log, is no growth.
-// Nor is a hundredth: a Go heap that has settled still touches a new page now and then.
+// Nor are a few pages, which a Go heap that has settled still touches. That allowance is fixed, so any rise with each event exceeds it.
 func growing(samples []sample) []string {
 	return slices.DeleteFunc(namesOf(samples), func(name string) bool {
 		all := series(samples, name)
@@ -42,7 +46,7 @@ func growing(samples []sample) []string {
 		}
 		second, third, last := slices.Min(quarter(2)), slices.Min(quarter(3)), slices.Min(quarter(4))
 
-		return second >= third || third >= last || last <= slices.Max(quarter(2))*101/100
+		return second >= third || third >= last || last <= slices.Max(quarter(2)) || last-second <= min(second/100, settlingKiB)
 	})
 }
 
@@ -65,10 +69,10 @@ func TestOnlyLastingGrowthCounts(t *testing.T) {
 	for minute := range 120 {
 		samples = append(samples, sample{
 			"leak": 20 + minute/9 + minute%2, "cache": min(minute, 40), "ring": minute % 25, "step": minute / 70, "constant": 1,
-			"heap": 7000 + minute/10*4,
+			"leaking heap": 7000 + minute/10*4, "settling heap": 7000 + 4*bits.Len(uint(minute)),
 		})
 	}
-	if got := growing(samples); !slices.Equal(got, []string{"leak"}) {
-		t.Errorf("got %q, want only the leak of:\n%s", got, table(samples))
+	if got := growing(samples); !slices.Equal(got, []string{"leak", "leaking heap"}) {
+		t.Errorf("got %q, want only the leaks of:\n%s", got, table(samples))
 	}
 }

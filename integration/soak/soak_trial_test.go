@@ -94,7 +94,9 @@ func TestTrialSoak(t *testing.T) {
 	}
 	t.Logf("%d rows were acknowledged\n%s", s.Writers.Count()+s.proxied.Count(), table(samples))
 	for _, name := range growing(samples) {
-		t.Errorf("%s keeps growing: %v", name, series(samples, name))
+		all := series(samples, name)
+		late := all[len(all)/2:]
+		t.Errorf("%s keeps growing, by %.2f for each event: %v", name, float64(late[len(late)-1]-late[0])/float64(len(late)), all)
 	}
 	s.play("at the end", update, nil)
 }

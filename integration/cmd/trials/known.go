@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// The places of the known failures, besides knownFile.
+// The places of the histories, plans and rows that knownFile lists.
 const (
 	knownHistories = "internal/simulation/testdata/known"
 	knownPlans     = "serfcmm/election/sim/testdata/known"
@@ -26,6 +26,9 @@ func readKnownTrials(top fs.FS, trials []trial) (knownTrials, error) {
 	}
 	known, format := knownTrials{}, regexp.MustCompile(`^(\S+)\s+"(.*?\S.*?)"\s+[^"]+$`)
 	for _, line := range dataLines(string(text)) {
+		if regexp.MustCompile(`^([\[(]|(history|plan|row|cell):)`).MatchString(line) {
+			continue
+		}
 		match := format.FindStringSubmatch(line)
 		if match == nil || !hasTrial(trials, match[1]) {
 			return nil, fmt.Errorf("%s: line %q: want the name of a trial, a text of its failure in double quotes, and the cause without any",
@@ -60,8 +63,9 @@ func (k knownTrials) classify(name, log string) result {
 	return excused
 }
 
-// knownCounts has the known failures of the simulations and of the comparison. unsafe counts those with lost data or a second master.
-type knownCounts struct{ histories, rows, unsafe int }
+// knownCounts has the known failures of the simulations, the comparison and the table of behavior. unsafe counts those with lost data or a
+// second master.
+type knownCounts struct{ histories, rows, cells, unsafe int }
 
 func countKnown(top fs.FS) (knownCounts, error) {
 	files, globErr := fs.Glob(top, knownHistories+"/*.history")
@@ -75,7 +79,8 @@ func countKnown(top fs.FS) (knownCounts, error) {
 	countRows := func(ceilings string) int {
 		return len(regexp.MustCompile(`(?m)^[^#\s]+\s+failure\s+`+ceilings).FindAll(text, -1))
 	}
-	counts := knownCounts{len(files), countRows(""), countRows(`\S*\b(lost|two)=`)}
+	list, listErr := fs.ReadFile(top, knownFile)
+	counts := knownCounts{len(files), countRows(""), strings.Count(string(list), "\ncell:"), countRows(`\S*\b(lost|two)=`)}
 	for _, file := range files {
 		history, readErr := fs.ReadFile(top, file)
 		if err = errors.Join(err, readErr); regexp.MustCompile(`(?m)^(violates (nothing-lost|one-place)|# S\d)`).Match(history) {
@@ -83,5 +88,5 @@ func countKnown(top fs.FS) (knownCounts, error) {
 		}
 	}
 
-	return counts, errors.Join(globErr, planErr, err)
+	return counts, errors.Join(globErr, planErr, listErr, err)
 }

@@ -27,7 +27,7 @@ import (
 // The paths are relative to the top of the repository.
 const (
 	recordFile = "integration/cmd/trials/record.txt"
-	knownFile  = "integration/cmd/trials/known-failures.txt"
+	knownFile  = "integration/known-failures.txt"
 	logFolder  = "build/trials"
 	// currentFile is the record during a run. A change of recordFile would make the lab build everything again.
 	currentFile = logFolder + "/record.txt"

@@ -46,7 +46,7 @@ func TestVerdict(t *testing.T) {
 		{trials: "recent", unfinished: []string{"recent"}, want: "\nUNDECIDED: commit 0000000b,"},
 	} {
 		v := r.judge(named(c.trials), commit{head.hash, c.isDirty}, known)
-		v.unfinished, v.known = c.unfinished, knownCounts{3, 4, 1}
+		v.unfinished, v.known = c.unfinished, knownCounts{3, 3, 1, 1}
 		if got := v.String(); !strings.Contains(got, c.want) || v.isGood() != strings.Contains(got, "\nGOOD") {
 			t.Errorf("%s: got (good: %v)\n%swant a part %q", c.trials, v.isGood(), got, c.want)
 		}
@@ -57,13 +57,15 @@ func TestKnownFailuresAreReadAndCounted(t *testing.T) {
 	t.Parallel()
 	top := fstest.MapFS{
 		"internal/simulation/testdata/known/one.history": {Data: []byte("violates nothing-lost\n")},
+		knownFile: {Data: []byte("[A title]\nhistory:one\ncell:simple/hangs \"not served\"\n")},
 		knownRows: {Data: []byte("# a comment\n\none failure outage=9 two=slow\ntwo failure outage=9,lost=1 why\nthree beyond outage=9 why\n")},
 	}
-	if counts, err := countKnown(top); counts != (knownCounts{1, 2, 2}) || err != nil {
+	if counts, err := countKnown(top); counts != (knownCounts{1, 2, 1, 2}) || err != nil {
 		t.Errorf("got %+v (%v)", counts, err)
 	}
 	for line, isValid := range map[string]bool{
-		`a  "got "x"" its cause`: true, "a its cause": false, `a "got x"`: false, `a " " its cause`: false, `deleted "got x" its cause`: false,
+		`a  "got "x"" its cause`: true, "[A title]\nrow:one\n" + `a "got "x"" its cause`: true,
+		"a its cause": false, `a "got x"`: false, `a " " its cause`: false, `deleted "got x" its cause`: false,
 	} {
 		top[knownFile] = &fstest.MapFile{Data: []byte(line)}
 		if known, err := readKnownTrials(top, named("a")); (err == nil) != isValid || isValid && known["a"][0] != `got "x"` {

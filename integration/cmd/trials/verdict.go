@@ -77,8 +77,8 @@ func (v verdict) String() string {
 	case v.known.unsafe > 0:
 		reason = fmt.Sprintf("; but release nothing: %d of them lose data or have two masters", v.known.unsafe)
 	}
-	fmt.Fprintf(&text, "%s: commit %s%s, known failures: %d (simulation %d, comparison %d, trials %d)%s\n", word, v.commit, v.scope,
-		v.known.histories+v.known.rows+v.knownTrials, v.known.histories, v.known.rows, v.knownTrials, reason)
+	fmt.Fprintf(&text, "%s: commit %s%s, known failures: %d (simulation %d, comparison %d, behavior %d, trials %d)%s\n", word, v.commit, v.scope,
+		v.known.histories+v.known.rows+v.known.cells+v.knownTrials, v.known.histories, v.known.rows, v.known.cells, v.knownTrials, reason)
 
 	return text.String()
 }

@@ -198,7 +198,8 @@ func (g *gatherer) doubts() map[string]levels.Handicap {
 			continue
 		}
 		if target, counts := g.checkedTarget(c.Unit); counts {
-			doubts[cmp.Or(c.Unit, " "+c.Name)] = g.checkHandicap(c, target)
+			subject := cmp.Or(c.Unit, " "+c.Name)
+			doubts[subject] = max(doubts[subject], g.checkHandicap(c, target))
 		}
 	}
 	for i := range g.ended {
@@ -208,7 +209,9 @@ func (g *gatherer) doubts() map[string]levels.Handicap {
 		}
 	}
 	for _, f := range g.faults {
-		delete(doubts, f.Unit)
+		if f.handicap >= doubts[f.Unit] { // a minor check that fails must not hide a major one without a verdict
+			delete(doubts, f.Unit)
+		}
 	}
 
 	return doubts

@@ -89,7 +89,8 @@ func (j *judge) ask(c *client) {
 		could := j.couldServe(m, c.service)
 		c.couldBeServed = c.couldBeServed || could
 		switch since := &c.owedSince[i]; {
-		case !could || !j.judgesService() || !j.isPlainChoice(m) || j.isBeyondPromise() || j.excusesOutage(m, c.service) || j.awaitsOperator(m):
+		case !could, !j.judgesService(), !j.isPlainChoice(m), j.isBeyondPromise(), j.excusesOutage(m, c.service),
+			j.awaitsOperator(m), j.awaitsRetry(m, c):
 			*since = 0
 		case *since == 0:
 			*since = now

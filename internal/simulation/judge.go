@@ -93,6 +93,8 @@ type findings struct {
 	// faultSteps numbers the faults. isBeyond reports that several have met.
 	faultSteps int
 	isBeyond   bool
+	// beyondAt is when isBeyond was last true.
+	beyondAt time.Duration
 	// isSingleFault reports that the last step is a fault that has met a whole and calm cluster.
 	isSingleFault bool
 	// isHandingOver reports the same of a switchover. isHandoverFault reports that the last step is a fault that has followed one.

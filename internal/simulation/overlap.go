@@ -27,6 +27,9 @@ func (j *judge) followOverlap() {
 		w.log("%d faults are present", len(causes))
 		j.isBeyond = isBeyond
 	}
+	if j.isBeyond {
+		j.beyondAt = w.now()
+	}
 }
 
 // addCauses adds the faults of a machine. All that one step has done to it is one fault. So is a power-off together with the fault for
@@ -71,3 +74,16 @@ func (m *machine) suffersFrom(f fault) bool {
 }
 
 func (j *judge) isBeyondPromise() bool { return j.except("several-faults", j.isBeyond) }
+
+// awaitsRetry reports whether a service has been down since it failed on several nodes at once. Only an attempt would show that the machine
+// is repaired, and that would interrupt a service which runs. The advice is judged, so this ends when the operator has followed it.
+func (j *judge) awaitsRetry(m *machine, c *client) bool {
+	runsOnMaster := func(u *unit) bool { return u.isService() && u.works() && u.system.machine != m && u.system.hasLease() }
+
+	return j.except("several-faults", c.downSince <= j.beyondAt && m.isMarked() && j.world.hasUnit(runsOnMaster))
+}
+
+// startsSinceFaults reports whether the unit is still in a start that began while faults had met.
+func (j *judge) startsSinceFaults(u *unit) bool {
+	return j.except("several-faults", u.state == unitActivating && u.startedAt <= j.beyondAt)
+}

@@ -65,7 +65,7 @@ func (j *judge) noteStop(u *unit, by stopper) {
 	j.noteProgramStop(u)
 	isOfMaster := u.isOfMaster && u.system.systemd.isOf("master", u.name) // else a change has asked for the stop
 	j.checkPause(u, "stops")
-	if (isOfMaster || u.system.systemd.isOf("init", u.name)) && j.isUndisturbed(m) && !j.followsSlowStop(u) {
+	if (isOfMaster || u.system.systemd.isOf("init", u.name)) && j.isUndisturbed(m) && !j.followsSlowStop(u) && !j.startsSinceFaults(u) {
 		j.fail(InvariantLeftAlone, "needless-stop", m, "stops %s without a fault or a command", u.name)
 	}
 	if now-j.node(m).lostMajorityAt < j.calmTime() || !j.hasMajority(m) {

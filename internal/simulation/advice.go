@@ -145,7 +145,18 @@ func (s *session) readStatus(m *machine) (list []advice) {
 	all := [][]advice{list, explained, s.readDoctor(m, status)}
 	first := int(s.world.judge.lastFault/time.Second) % len(all)
 
-	return slices.Concat(slices.Concat(all[first:], all[:first])...)
+	return slices.Concat(append(slices.Concat(all[first:], all[:first]), s.readInterruptions(m, status))...)
+}
+
+// readInterruptions returns the switchover that the status shows beside a failover which waits for the end of a stop.
+func (s *session) readInterruptions(m *machine, status *levels.Status) (list []advice) {
+	for _, d := range status.Decisions {
+		if d.Rule == "interrupted" && d.Action == levels.RecoveryMove {
+			list = append(list, s.adviceIn(d.Advice, m)...)
+		}
+	}
+
+	return list
 }
 
 // isSentTo reports whether the status of a candidate sends the operator to a machine that the newest configuration lacks.

@@ -189,7 +189,8 @@ func (o *operator) followAdvice() {
 			s.tryCommands()
 		}
 		hasFault := w.find(func(m *machine) bool { return m.system != nil && (len(m.faults) > 0 || !m.isRunning()) }) != nil
-		if hasFault && !s.isWayOutNamed && !s.useLastResort(service) {
+		mustNameWayOut := j.hasFailedWithStop() && !j.isBeyond // only that stop keeps the role from a healthy node
+		if hasFault && !s.isWayOutNamed && !mustNameWayOut && !s.useLastResort(service) {
 			return
 		}
 		if !j.judgesService() || w.await(j.statedTime(), s.isDone) {

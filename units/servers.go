@@ -328,7 +328,7 @@ func (s *session) withoutProcesses(ctx context.Context, units []string) map[stri
 func (s *server) isClosed(port uint16) bool {
 	all, err := sockets.Listening()
 
-	return err == nil && !slices.ContainsFunc(all, func(socket sockets.Socket) bool { return s.mayOwn(socket) && socket.Address.Port() == port })
+	return err == nil && !slices.ContainsFunc(all, func(one sockets.Socket) bool { return s.mayOwn(one) && one.Address.Port() == port })
 }
 
 // ShareServers takes the services that have been servers on any node, for Ended, and returns those of this node. It covers

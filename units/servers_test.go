@@ -46,7 +46,7 @@ func TestActiveUnitWithoutItsDaemon(t *testing.T) {
 		{name: "restarted", state: state{activeState: "active", activeEnter: 70e6}},
 		{name: "started by hand", state: state{activeState: "active"}, successor: sockets.Socket{Group: 8, User: 33}},
 		{name: "started by root", state: state{activeState: "active"}, successor: sockets.Socket{Group: 8}},
-		{name: "another user has the port", state: state{activeState: "active"}, successor: sockets.Socket{Group: 8, User: 1000}, hasFailed: true},
+		{name: "another user has it", state: state{activeState: "active"}, successor: sockets.Socket{Group: 8, User: 1000}, hasFailed: true},
 	} {
 		f := newFake(t)
 		f.target("cssc-init-0.target", map[string]*fakeUnit{"a.service": {state: c.state}})

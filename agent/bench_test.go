@@ -259,6 +259,8 @@ func BenchmarkLevelOfAThousand(b *testing.B) {
 	b.ReportMetric(float64(publications)/float64(b.N), "publications/op")
 }
 
+func (idleUnits) Conflicts(context.Context, string) ([]string, error) { return nil, nil }
+
 func (idleUnits) SliceUses(context.Context, []string) ([]serviceunit.SliceUse, error) {
 	return nil, nil
 }

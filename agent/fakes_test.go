@@ -160,6 +160,8 @@ func (*fakeUnits) ForgetExits([]string) {}
 
 func (*fakeUnits) ShareServers(serviceunit.Servers) map[string]serviceunit.Server { return nil }
 
+func (f *fakeUnits) Conflicts(context.Context, string) ([]string, error) { return nil, nil }
+
 func (f *fakeUnits) SliceUses(context.Context, []string) ([]serviceunit.SliceUse, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

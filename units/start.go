@@ -77,7 +77,7 @@ func (w *starting) requestKnown(ctx context.Context, s *session) (requested bool
 	all, stored := w.driver.memberCache.lookup()
 	version := w.driver.memberCache.begin(s)
 	if w.resume || len(w.only)+len(w.stopped)+len(w.withheld)+len(w.driver.deadServers()) > 0 || all == nil ||
-		version.changes != stored.changes || version.conn != stored.conn {
+		version.changes != stored.changes || version.conn != stored.conn || s.hasRunningConflict(ctx, all[target]) {
 		return false, nil
 	}
 	w.resume = true // the next attempt must not repeat a request
@@ -182,9 +182,13 @@ func (w *starting) request(ctx context.Context, s *session, units []string) erro
 	}
 	// Mode "replace" would cancel a shutdown in progress, because every unit conflicts with
 	// shutdown.target by default. So mode "fail" is tried first.
-	conflicting, err := w.enqueueJobs(ctx, s, units, "fail")
-	if err != nil || len(conflicting) == 0 {
-		return err
+	conflicting := units
+	if !s.hasRunningConflict(ctx, w.openUnits()) {
+		var err error
+		conflicting, err = w.enqueueJobs(ctx, s, units, "fail")
+		if err != nil || len(conflicting) == 0 {
+			return err
+		}
 	}
 	if stopping, err := s.shuttingDown(ctx); err != nil {
 		return err

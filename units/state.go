@@ -53,6 +53,7 @@ type state struct {
 	requiredBy               []string // units with Requires= or BindsTo= this one, which also stop with it
 	needs                    []string // Requires, BindsTo and PartOf together: it stops with each of them
 	bindsTo                  []string
+	conflicts                []string // in both directions
 	unitFileState            string
 }
 
@@ -287,6 +288,7 @@ func parseState(properties map[string]dbus.Variant) *state {
 		requiredBy:    related(properties, "RequiredBy", "BoundBy"),
 		needs:         related(properties, "Requires", "BindsTo", "PartOf"),
 		bindsTo:       related(properties, "BindsTo"),
+		conflicts:     related(properties, "Conflicts", "ConflictedBy"),
 		wants:         sortedSet(related(properties, wantKinds()...)),
 		unitFileState: value[string](properties, "UnitFileState"),
 	}

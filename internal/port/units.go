@@ -34,6 +34,8 @@ type Units interface {
 	// Active returns the units that are active and have no job, and what they have started as a socket, a timer or a
 	// path. The value reports whether systemd would refuse to start the unit without the file of its role.
 	Active(ctx context.Context, units []string) (map[string]bool, error)
+	// Conflicts returns the units that systemd stops when it starts this one.
+	Conflicts(ctx context.Context, unit string) ([]string, error)
 	// Starts describes the last start of each service. It omits one that cannot be read.
 	Starts(ctx context.Context, units []string) map[string]levels.UnitStart
 	// Ended returns those of the units that have ended and that systemd will not start again. See levels.MembersEnded.

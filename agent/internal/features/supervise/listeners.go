@@ -78,7 +78,8 @@ func (p *listenerPart) follow(now levels.Instant) {
 	})
 }
 
-// find returns a problem for each unit whose check is answered by a process of none of the owners.
+// find returns a problem for each unit whose check is answered by a process of none of the owners. It leaves out a unit
+// that the start would stop, such as a maintenance page.
 func (p *listenerPart) find(ctx context.Context, checks []config.HealthCheck, owners []string) (found []levels.Problem, _ error) {
 	attempts, err := checker.OpenAttempts(ctx, p.dial, p.Units)
 	if err != nil {
@@ -93,6 +94,13 @@ func (p *listenerPart) find(ctx context.Context, checks []config.HealthCheck, ow
 		listener := results[0]
 		if listener.State != levels.CheckPassing || slices.Contains(owners, listener.Owner) ||
 			slices.ContainsFunc(found, func(known levels.Problem) bool { return known.Unit == check.Unit }) {
+			continue
+		}
+		conflicts, err := p.Units.Port.Conflicts(ctx, check.Unit)
+		if err != nil {
+			return nil, err
+		}
+		if slices.Contains(conflicts, listener.Owner) {
 			continue
 		}
 		if results, err = attempts.Run(check); err != nil {

@@ -22,6 +22,3 @@ type PromoteBackoff struct {
 
 // ReasonResets is the reason of the back-off that ResetsCounted begins.
 const ReasonResets = "the node was reset with an armed watchdog"
-
-// ReasonRestartLoop begins the reason of a unit that exits again after each restart by systemd.
-const ReasonRestartLoop = "restart loop: "

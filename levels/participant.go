@@ -118,6 +118,8 @@ type Member struct {
 	StartedAt Instant `json:"started_at,omitempty"`
 	// HasExitedAtOnce means that an ended unit was active for only a moment, as one with Type=simple is that rejects its files.
 	HasExitedAtOnce bool `json:"exited_at_once,omitempty"`
+	// IsInLoop means that it has exited again after each restart by systemd.
+	IsInLoop bool `json:"in_loop,omitempty"`
 	// WasKilled means that SIGKILL or SIGTERM has ended the main process of an active unit.
 	WasKilled bool `json:"killed,omitempty"`
 	// IsEndUnseen means that it counts as stopped only because no agent has seen its end.

@@ -76,7 +76,7 @@ func (h *restartHistory) classify(st *state, now monotonic) (outcome levels.Outc
 	case h.isStoppedByJob(st): // the past says nothing until it exits again
 		return levels.OutcomeDone, "", 0
 	case h.exits >= loopExits && (!st.active() || validFor > 0):
-		return levels.OutcomeFailed, levels.ReasonRestartLoop + why, validFor
+		return levels.OutcomeFailed, "restart loop: " + why, validFor
 	case !st.active():
 		return levels.OutcomeWaiting, "systemd is restarting it: " + why, 0
 	default:
@@ -167,7 +167,9 @@ func (w *restartWatch) classify(states map[string]*state, reasons map[string]str
 		h.why = cmp.Or(reasons[unit], h.why)
 		outcome, reason, validFor := h.classify(st, now)
 		if outcome != levels.OutcomeDone {
-			members = append(members, levels.Member{Unit: unit, Outcome: outcome, Reason: reason, HasExitedAtOnce: h.runTime < minRunTime})
+			members = append(members, levels.Member{
+				Unit: unit, Outcome: outcome, Reason: reason, HasExitedAtOnce: h.runTime < minRunTime, IsInLoop: outcome == levels.OutcomeFailed,
+			})
 		}
 		if validFor > 0 && (next == 0 || validFor < next) {
 			next = validFor

@@ -361,7 +361,7 @@ func (s *scenarioRunner) member(unit, text string) levels.Member {
 	member := levels.Member{
 		Unit: unit, Outcome: outcome, Reason: reason, IsRequested: has("requested"), WasStoppedAlong: has("along"), IsNeedAway: has("need-away"),
 		IsStuck: has("stuck"), IsStopping: has("stopping"), IsUnmet: has("unmet"), HasExitedAtOnce: has("at-once"),
-		IsRestarting: has("restarting"), WasKilled: has("killed"),
+		IsRestarting: has("restarting"), WasKilled: has("killed"), IsInLoop: has("loop"),
 	}
 	if has("unseen") {
 		member.Reason, member.IsEndUnseen = advice.EndUnseen, true

@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -34,7 +33,7 @@ func (m *Memory) NoteGivingUp(s *Supervision, facts *Facts) {
 			s.MarkFailedStart(f.Target, f.Unit)
 		}
 		entry.RecentUntil = s.Now.Add(gaveUpTime)
-		if facts.needsMove(&f) || s.of(f.Unit).hasFailedStart || strings.HasPrefix(f.Text, levels.ReasonRestartLoop) {
+		if u := s.of(f.Unit); facts.needsMove(&f) || u.hasFailedStart || u.isInLoop {
 			entry.Lacked = f.handicap
 		}
 	}

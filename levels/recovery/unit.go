@@ -46,6 +46,8 @@ type unit struct {
 	novelty novelty
 	// hasFailedStart marks a unit of the master whose last start on this node has failed.
 	hasFailedStart bool
+	// isInLoop means that its last failure was a restart loop.
+	isInLoop bool
 	// carried is the stop that it had when the node lost or changed its role.
 	carried carriedState
 	// isInterrupting means that other services may be waiting for it.

@@ -56,6 +56,7 @@ func (s *Supervision) noteNewFailure(target levels.Target, member levels.Member)
 	if member.StartedAt != 0 || member.HasExitedAtOnce || member.IsUnmet || isAwaited {
 		s.MarkFailedStart(target, member.Unit)
 	}
+	s.of(member.Unit).isInLoop = member.IsInLoop
 	if member.WasKilled {
 		s.noteHasRun(s.of(member.Unit))
 	}

@@ -81,7 +81,7 @@ func (s *Supervision) FollowNewServices(work *Work, isAtRest bool) {
 			s.noteHasRun(u)
 		case isUp && u.novelty.trial == untried:
 			u.novelty = novelty{isListed: true, trial: onTrial, provenAt: s.Now.Add(trialTime), forgetAt: s.Now.Add(s.memory())}
-		case u.hasEnded() && u.novelty.trial == onTrial:
+		case !isUp && u.novelty.trial == onTrial:
 			u.novelty = novelty{isListed: true}
 		}
 	}

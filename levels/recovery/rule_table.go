@@ -181,8 +181,12 @@ func (n *Facts) nextTurn(f *Fault) levels.Instant {
 	if f.awaitsOperator || n.servesDespite(f) {
 		return never
 	}
+	since := max(n.masterSince, f.since)
+	if f.isRelapse && f.Kind == levels.FaultUnit { // one that is active for a moment after each restart would never have its turn
+		since = n.masterSince
+	}
 
-	return max(n.masterSince, f.since).Add(roundTime / time.Duration(len(n.peers)))
+	return since.Add(roundTime / time.Duration(len(n.peers)))
 }
 
 // canWait reports whether the limit of moves applies to a fault. It does not to an outage that only a move can end.

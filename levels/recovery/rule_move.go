@@ -197,12 +197,19 @@ func (n *Facts) ownFaultTime(peer *peerFacts, f *Fault) due {
 	if f.handicap <= levels.HandicapHalfService { // no client waits for this move
 		d = d.notBefore(f.since.Add(settleTime), ruleSettling)
 	}
-	// There is no wait if the peer had the fault long before this node, as with a check that passes only on the primary of a database.
-	if lag := f.timing.RiseLag + riseTime; peer.ImprovedAt > f.since && peer.WorsenedAt.Add(lag) >= f.since {
-		d = d.notBefore(peer.ImprovedAt.Add(lag), ruleEnding)
+
+	return d.notBefore(peer.sharedEndTime(f), ruleEnding)
+}
+
+// sharedEndTime gives a fault that has just ended on the peer the time to end here too. There is no wait if the peer had the fault long
+// before this node, as with a check that passes only on the primary of a database.
+func (p *peerFacts) sharedEndTime(f *Fault) levels.Instant {
+	lag := f.timing.RiseLag + riseTime
+	if p.ImprovedAt <= f.since || p.WorsenedAt.Add(lag) < f.since {
+		return 0
 	}
 
-	return d
+	return p.ImprovedAt.Add(lag)
 }
 
 // letGoTime returns when a master steps down for a node that it cannot reach. If that node is dead, all services stop in vain, so the fault

@@ -104,6 +104,10 @@ func (n *Facts) stillAnswersUntil(f *Fault) due {
 		return due{}
 	}
 	lastStop := n.interruption.until.Add(-interruptionGrace)
+	d := due{max(f.since, lastStop).Add(busyTime), ruleStillAnswers}
+	for i := range n.peers {
+		d = d.notBefore(n.peers[i].sharedEndTime(f), ruleEnding)
+	}
 
-	return due{max(f.since, lastStop).Add(busyTime), ruleStillAnswers}
+	return d
 }

@@ -203,6 +203,8 @@ func (k *check) attempt(s *system) (isSteady bool) {
 	case u != nil && u.has(faultBusy) && !u.isHung:
 		next.Failure = "no answer"
 		next.CPUTime = s.uptime()
+		next.StopTime = u.delay(faultBusy)
+		next.IsOccupied = next.StopTime > 0
 	default:
 		next.Failure = "the attempt has failed"
 	}

@@ -21,7 +21,7 @@ const (
 	faultPortClosed     = "close-port" // a firewall drops incoming TCP
 	faultBroken         = "break"      // a unit cannot start; it continues if it runs
 	faultMissing        = "missing"    // a unit has no file
-	faultBusy           = "busy"       // a service computes, and answers nobody meanwhile
+	faultBusy           = "busy"       // a service computes, and answers nobody meanwhile; takes is its TimeoutStopSec=
 	faultBackendDown    = "backend-down"
 	faultErrors         = "errors"      // a service fails its check with status 500, and serves its other pages
 	faultSlowStart      = "slow-start"  // a unit is activating for long

@@ -2,8 +2,10 @@ package simulation
 
 import (
 	"cmp"
+	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -61,16 +63,41 @@ func TestFixedFailuresStayFixed(t *testing.T) {
 		t.Fatalf("no histories in testdata/fixed (%v)", err)
 	}
 	var typed []history.Step
-	defer func() { checkAdviceWasTyped(t, typed) }()
+	decided := map[string]int{}
 	for _, path := range paths {
 		result := simulate(t, readHistory(t, path), nil, plantNone)
 		typed = append(typed, result.Typed...)
+		maps.Copy(decided, result.Rules)
 		for _, v := range result.Violations {
 			t.Errorf("%v\n%s", v, replayHint(path))
 		}
 		if limit := allowedCost(t, path); result.Avoidable > limit {
 			t.Errorf("%v without service while a node could have served, want at most %v\n%s", result.Avoidable, limit, replayHint(path))
 		}
+	}
+	checkAdviceWasTyped(t, typed)
+	checkRulesHaveDecided(t, decided)
+}
+
+// checkRulesHaveDecided fails for a rule of the recovery that no saved history reaches, because nothing would show what it is good for.
+func checkRulesHaveDecided(t *testing.T, decided map[string]int) {
+	t.Helper()
+	paths, _ := filepath.Glob("../../levels/recovery/*.go") // the pattern is valid
+	rules := 0
+	for _, path := range append(paths, "../../levels/recovery.go") {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range regexp.MustCompile(`Rule = "([a-z -]+)"`).FindAllStringSubmatch(string(text), -1) {
+			rules++
+			if decided[match[1]] == 0 {
+				t.Errorf("the rule %q decides in no history of testdata/fixed; add one, or remove the rule", match[1])
+			}
+		}
+	}
+	if rules < len(decided) {
+		t.Errorf("%d rules have decided, but the sources declare only %d", len(decided), rules)
 	}
 }
 

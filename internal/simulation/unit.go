@@ -101,6 +101,8 @@ type unit struct {
 	// isKept reports that it is stopped by an operator, or by a package manager that still runs. wasStoppedAtRest reports that the
 	// cluster had no fault then.
 	isKept, wasStoppedAtRest bool
+	// isStoppedAlong reports that it has stopped with a unit that it requires, which is back when isKept ends.
+	isStoppedAlong bool
 	// isRestarting reports that a start follows its stop.
 	isRestarting bool
 	// isOfMaster reports that the unit was started as work that only the master may do.
@@ -202,6 +204,7 @@ func (u *unit) start() {
 	u.system.world.judge.noteStart(u)
 	u.isStoppedByHand = false
 	u.isKept = false
+	u.isStoppedAlong = false
 	u.returnOwedSince = 0
 	if u.system.world.plant == plantFailedRestarts && u.activeAt != 0 {
 		u.system.faults[fault{faultPlanted, u.short}] = 0
@@ -289,10 +292,17 @@ func (u *unit) stopByHand(step history.Step) {
 	u.stop(bySystem)
 	u.isStoppedByHand = true
 	u.isKept = true
+	u.isStoppedAlong = step.Has("along")
 	u.knownAt = 0
 	hasFault := s.world.find(func(m *machine) bool { return len(m.faults) > 0 }) != nil
 	u.wasStoppedAtRest = !hasFault && s.electedAt+s.world.judge.calmTime() < u.stoppedAt
 	s.world.repairLater(step, func() {
+		if step.Has("along") { // systemd passes on no start
+			u.isKept = false
+			s.systemd.noteChange()
+
+			return
+		}
 		if isUpgrade {
 			i := slices.Index(s.upgrades, u.name)
 			s.upgrades = slices.Delete(s.upgrades, i, i+1)

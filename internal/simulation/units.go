@@ -378,6 +378,8 @@ func (f unitsPort) Ended(_ context.Context, names []string) ([]levels.Member, er
 // stopped is result with what the package manager does.
 func (u *unit) stopped(outcome levels.Outcome, reason string) levels.Member {
 	member := u.result(outcome, reason)
+	member.IsNeedAway = u.isStoppedAlong && u.isKept
+	member.WasStoppedAlong = u.isStoppedAlong && !u.isKept
 	if len(u.system.upgrades) > 0 {
 		member.Packages = levels.PackagesLocked
 		member.Reason = reason + texts.PackageManagerRuns

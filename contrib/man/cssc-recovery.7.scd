@@ -154,7 +154,7 @@ The situations *new service*, *shared*, *down everywhere* and *flap limit*, and:
 - *no unit*: the fault belongs to no unit that systemd can load, so there is nothing to restart.
 - *restart delay*: the restarts of a unit are up to 5 s apart, so that a broken one does not load the node.
 - *warm-up*: the unit has not answered since its restart and may only be slow, so each attempt gets twice as long.
-- *still answers*: the unit still answers or works, so it keeps its clients for 10 s after the fault, or after the stop of another service.
+- *still answers*: the unit still answers or works, so it gets 10 s after the fault, or after the stop of another service.
 
 # STEPPING DOWN
 

@@ -47,7 +47,7 @@ func (o *operator) mustAcceptStatement(m *machine, named levels.NodeID) bool {
 		!m.isKeptOut() && o.world.now() > j.node(m).keptOutAt+3*time.Second // its check must have passed again
 
 	isInBackoff := j.countServices(m.hasLatentFault) > 0 && m.agent().agent.Status() != nil && m.agent().agent.Status().Barred != nil
-	isFree = isFree && !j.mayBeHeldBack(m) && !(isInBackoff && j.isBeyondPromise())
+	isFree = isFree && !j.mayBeHeldBack(m) && (!isInBackoff || !j.isBeyondPromise())
 
 	return isFree && !m.hasLease() && !j.ever[database] && s.IsEligible(m.name) && s["no_vote"] != m.name && j.reference().Lists(m.name) &&
 		m.savedRecord().Version > 0 && m.state.vote.Value.Serial > 0 &&

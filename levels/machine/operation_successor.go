@@ -171,7 +171,9 @@ func (m *Machine) updateSuccessorWait() bool {
 func (m *Machine) delaysOwnReturn(op *OperationState) bool {
 	successor, _ := m.successor(op.SuccessorWait)
 	isVacant := op.SuccessorWait.Role == levels.RoleMaster && successor == ""
-	isCandidate := func(peer recovery.PeerState) bool { return peer.CanTakeOver || peer.IsLastResort || peer.IsInitializing }
+	isCandidate := func(peer recovery.PeerState) bool {
+		return peer.CanTakeOver || peer.IsLastResort || peer.IsInitializing
+	}
 
 	return op.Mode.Returns() && isVacant && m.memory.HasPeers && !slices.ContainsFunc(m.memory.Peers, isCandidate)
 }

@@ -90,7 +90,7 @@ func restartTexts() []ruleText {
 		{"other job", "another start or stop is in progress, and must end first", nil},
 		{"lower level", "the unit may need a unit or callback of a lower level, which has not started", nil},
 		{"restart delay", "the restarts of a unit are up to 5 s apart, so that a broken one does not load the node", byHand},
-		{"still answers", "the unit still answers or works, so it keeps its clients for 10 s after the fault, or after the stop of another service", byHand},
+		{"still answers", "the unit still answers or works, so it gets 10 s after the fault, or after the stop of another service", byHand},
 		{"stopped", "what somebody has stopped stays stopped, because they may be restoring its files", byHand},
 		{"upgrade", "a package manager has stopped the unit, so it is started when that has finished", nil},
 		{"side effect", "the unit has stopped along with one that it requires, so it is started when that is back", nil},

@@ -180,7 +180,7 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 	locks := lists.Map(way.Locks, func(node levels.NodeID) string { return fmt.Sprintf(advice.LockByForce, node) })
 	text := fmt.Sprintf(advice.OnlyCopyLock, strings.Join(locks, ", "), way.Successor)
 	mayLackDefaultGroup := r.Group != "" && !r.Roster.Cluster().Find(way.Successor).Answers() // that group performs the lock
-	if !r.Disk.CanSaveVote() || !known.IsUp || mayLackDefaultGroup { // such a master cannot be locked
+	if !r.Disk.CanSaveVote() || !known.IsUp || mayLackDefaultGroup {                          // such a master cannot be locked
 		text = fmt.Sprintf(advice.OnlyCopySwitchOff, way.Successor, report.Node)
 	}
 	report.Found.Set("only copy", levels.ProblemNoSuccessor, text)

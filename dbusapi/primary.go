@@ -77,7 +77,8 @@ func (s *Server) setUnits(ctx context.Context, r *levels.Registration) error {
 	own := callerUnit(ctx)
 	if r.Unit == "" {
 		r.Unit = own
-		r.EndsWithUnit = strings.HasSuffix(own, ".service") && servesItself(client.pid)
+		r.EndsWithUnit = strings.HasSuffix(own, ".service") && isProgram(client.pid)
+		r.ServesInUnit = r.EndsWithUnit && r.IsPrimary // the first rule of a primary
 
 		return nil
 	}
@@ -87,6 +88,7 @@ func (s *Server) setUnits(ctx context.Context, r *levels.Registration) error {
 	}
 	r.Unit = cmp.Or(state.name, r.Unit) // the name may be an alias
 	r.EndsWithUnit = true
+	r.ServesInUnit = true
 	switch {
 	case r.Unit == own:
 	case own == "" && client.unitTries > 0 && state.name != "":
@@ -102,8 +104,8 @@ func (s *Server) setUnits(ctx context.Context, r *levels.Registration) error {
 	return nil
 }
 
-// servesItself reports whether a process is known to be an ordinary program. cssc run-callback and the adapters promote something else.
-func servesItself(pid uint32) bool {
+// isProgram reports whether a process is known to be an ordinary program. cssc run-callback and the adapters promote something else.
+func isProgram(pid uint32) bool {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)) // a process that cannot be read is unknown
 	words := strings.Split(string(text), "\x00")
 

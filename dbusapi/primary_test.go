@@ -230,7 +230,7 @@ func TestPrimaryNamesItsUnit(t *testing.T) {
 		got := fmt.Sprint(err)
 		if err == nil {
 			r := server.agent.now().Registrations[index]
-			got = fmt.Sprintf("%s %s %t", r.Unit, r.Caller, r.EndsWithUnit)
+			got = fmt.Sprintf("%s %s %t", r.Unit, r.Caller, r.EndsWithUnit && r.ServesInUnit)
 		}
 		if !strings.Contains(got, c.want) {
 			t.Errorf("unit %q: got %q, want %q", c.unit, got, c.want)

@@ -44,8 +44,10 @@ type Registration struct {
 	PartOf RegistrationID `json:"part_of,omitempty"`
 	// Caller is the unit of the client, if that has named another one as Unit.
 	Caller string `json:"caller,omitempty"`
-	// EndsWithUnit means that what the client has promoted is known to run in Unit, so that a kill ends it.
+	// EndsWithUnit means that the client is a program, or has named Unit. So a kill leaves it no work to finish.
 	EndsWithUnit bool `json:"ends_with_unit,omitempty"`
+	// ServesInUnit means that the client has said that what it promotes runs in Unit. Nothing that the node can observe shows that.
+	ServesInUnit bool `json:"serves_in_unit,omitempty"`
 	// PID is the process of the client, or 0 if that is unknown. It tells a program that has reconnected from one that has restarted.
 	PID uint32 `json:"pid,omitempty"`
 	// Since is when the machine has added it.

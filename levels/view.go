@@ -222,6 +222,7 @@ type OperationView struct {
 	// Unit is that of OperationRequested.
 	Unit string `json:"unit,omitempty"`
 	// Failures names the participants of shut without which a shutdown has continued. An operation on all nodes also names their nodes.
+	// In a failover it names the callback that has undone it.
 	Failures string `json:"failures,omitempty"`
 }
 

@@ -93,6 +93,7 @@ registrations[].renewal                        boolean, optional
 registrations[].part_of                        number, optional
 registrations[].caller                         string, optional
 registrations[].ends_with_unit                 boolean, optional
+registrations[].serves_in_unit                 boolean, optional
 registrations[].pid                            number, optional
 registrations[].since                          instant, optional
 members[]                                      object

@@ -52,7 +52,7 @@ A registration with the sequence _primary_ and a level of promote asks for all c
 
 Both name the object of that registration, and have the info primary. A call for promote is void when init or promote is canceled. The registration occupies those three levels of its component, and *UnregisterCallback* ends all of them.
 
-The option unit names the service that serves, if that is not the caller's. Only root may name another unit than its own. cssc ends both units if the demote does not succeed. When the named unit restarts, register again with the option renew (b) alone. That replaces the registration in one step, so the higher levels wait until the unit is promoted again.
+The option unit names the service that serves, if that is not the caller's. A failover continues past a failed demote, because ending that unit ends the primary. Only root may name another unit than its own. cssc ends both units if the demote does not succeed. When the named unit restarts, register again with the option renew (b) alone. That replaces the registration in one step, so the higher levels wait until the unit is promoted again.
 
 # CATCH-UP
 

@@ -128,7 +128,7 @@ func (g *program) registrations() (list []levels.Registration) {
 		for _, level := range u.callbackLevels(sequence) {
 			r := levels.Registration{
 				Component: u.short, Position: levels.Position{Sequence: sequence, Level: level}, Client: g.client, Unit: u.name, PID: g.pid,
-				Timeout: callTimeout, CatchUp: u.hasTrait(history.CatchUp), EndsWithUnit: true,
+				Timeout: callTimeout, CatchUp: u.hasTrait(history.CatchUp), EndsWithUnit: true, ServesInUnit: true,
 			}
 			if u.hasTrait(history.Optional) {
 				r.OnFailure = levels.PolicyContinue

@@ -53,5 +53,5 @@ func (t *tracker) isEndedByKill(r *levels.Registration) bool {
 	hasPromoted := slices.ContainsFunc(t.Registrations, promotes) ||
 		slices.ContainsFunc(t.Absent, func(a absentCallback) bool { return promotes(a.Registration) })
 
-	return isTracked(r) && t.mayEnd(r) && (r.EndsWithUnit || !hasPromoted)
+	return isTracked(r) && t.mayEnd(r) && (r.ServesInUnit || !hasPromoted)
 }

@@ -108,6 +108,10 @@ func (m *Machine) applyFailedRun(run *RunState, reason string) {
 	case levels.Demote:
 		m.state.Failed = nil // the operation reports the reason, and the node promotes again
 		m.state.PromoteAgain = m.state.Role.Leads()
+		hasVetoed := func(p ParticipantState) bool { return p.Kind == levels.KindCallback && p.Policy == levels.PolicyAbort }
+		if op != nil && op.By == levels.ByFailedMember && slices.ContainsFunc(run.Participants, hasVetoed) {
+			op.Failures = reason
+		}
 	case levels.Disqualify, levels.Qualify:
 		if op != nil {
 			m.state.Failed = nil

@@ -120,6 +120,7 @@ func (s *scenarioRunner) registration(plain []string, named map[string]string) l
 	registration.IsPrimary = slices.Contains(plain, "primary")
 	registration.IsRenewal = slices.Contains(plain, "renew")
 	registration.EndsWithUnit = !slices.Contains(plain, "script")
+	registration.ServesInUnit = registration.EndsWithUnit && registration.IsPrimary
 	registration.Caller = named["caller"]
 	registration.PID = uint32(s.number(cmp.Or(named["pid"], "0")))
 	sequence, level, _ := strings.Cut(plain[1], ":")

@@ -55,8 +55,13 @@ func (r *Registry) ApplyEnded(view *levels.View) {
 	}
 }
 
-// ApplyCallbacks adds the programs that may still be primary, and the callbacks that cannot be reached, to the problems of a status.
+// ApplyCallbacks adds the programs that block a failover or may still be primary, and the callbacks that cannot be reached.
 func (r *Registry) ApplyCallbacks(view *levels.View) {
+	for _, last := range view.Operations[max(len(view.Operations)-1, 0):] {
+		if last.By == levels.ByFailedMember && last.Failures != "" && view.Role == levels.RoleMaster && len(view.Faults) > 0 {
+			r.Put("failover", Of(advice.FailoverUndone, last.Failures))
+		}
+	}
 	for _, stray := range view.StrayPrimaries[:min(len(view.StrayPrimaries), maxNamedUnits)] {
 		where := ""
 		if stray.PID != 0 {

@@ -15,11 +15,39 @@ func python(lines ...string) string {
 		`; cssc.notify('READY=1'); signal.pause()"`
 }
 
-// pythonPrimary returns the command of a primary whose calls are testdata/work.
+// pythonWork defines work(step), which returns a callback that runs testdata/work.
+func pythonWork(name string) string {
+	return `work = lambda step: lambda call: subprocess.run(['work', '` + name + `', step, str(call.info.role)], check=True) and None`
+}
+
+// pythonPrimary returns the command of a primary in one call.
 func pythonPrimary(name string) string {
-	return python(`work = lambda step: lambda call: subprocess.run(['work', '`+name+`', step, str(call.info.role)], check=True) and None`,
-		`c.register('`+name+`', 'demote', 6, work('demote'))`,
-		`c.register('`+name+`', 'promote', 4, work('promote'))`)
+	return python(pythonWork(name), `c.register_primary('`+name+`', 4, work('promote'), work('demote'))`)
+}
+
+// TestTrialFailedDemoteOfAnUnknownPrimaryBlocks
+//
+// Goal: plain callbacks may have promoted a daemon that no kill ends, so no other node is promoted until an operator says so.
+func TestTrialFailedDemoteOfAnUnknownPrimaryBlocks(t *testing.T) {
+	t.Parallel()
+	s, master := newScripts(t, 3, "")
+	s.install("app", python(pythonWork("app"), `c.register('app', 'demote', 6, work('demote'))`,
+		`c.register('app', 'promote', 4, work('promote'))`), "")
+	s.install("db", "sh -c 'systemd-notify --ready; exec python3 -m http.server 5432'", "NotifyAccess=all\n")
+	s.Expect(master, 0, "cssc service add app --role all --level 0 --yes")
+	s.Expect(master, 0, "cssc service add db --level 2 --check tcp://localhost:5432 --yes")
+	s.WaitCheck(0, "")
+	vice := s.WaitRoles().Vice
+	s.failDemote(master, "app")
+	from := len(s.ReadShared(callsFile))
+	s.TouchShared("/lab/fail-" + master.Name + "-db-start")
+	master.Signal(t, "db", "KILL")
+	harness.AwaitOutput(t, master, "cssc shutdown --noboot --force", "cssc", "status")
+	if calls := s.ReadShared(callsFile)[from:]; strings.Contains(calls, vice.Name+" app promote begin master") {
+		t.Fatalf("a second node was promoted:\n%s", calls)
+	}
+	s.Expect(master, 0, "cssc shutdown --noboot --force --yes")
+	awaitCall(s.Cluster, from, vice.Name+" app promote begin master")
 }
 
 // TestTrialDemoteOfAScriptIsOwed

@@ -457,6 +457,7 @@ const (
 	CallbackOwed        = "its demote, which a kill has cut short, %s; it runs again while the program is registered. If you have done its work, run: cssc sequence skip %v"
 	StopOwed            = "its stop command, which a kill has cut short, %s. If you have done its work, run: systemctl reset-failed %s"
 	CallbackUnreached   = "[callback-unreached] the callback of %s at %v is never called: %s"
+	FailoverUndone      = "[member-failed] the failover was undone, because %s; end what that program has promoted, then run: {cssc shutdown --noboot --force}"
 	StrayPrimary        = "[stray-units] %s may still be primary: its demote has not succeeded, and the agent has not ended it; restart or end that program%s"
 )
 

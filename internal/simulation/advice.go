@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,7 +25,7 @@ const maxAdvice = 16
 
 // commandPattern finds the commands in a text that change something, each with the words that say where to run it.
 var commandPattern = regexp.MustCompile(`(?:(on n\d|there|with the best copy of the data): )?` +
-	`cssc (failover|resume|start|sync|service start \w+|unlock|sequence retry|voter reset|voter forget|switchover|lock --force|` +
+	`cssc (failover|resume|start|sync|service start \w+|unlock|sequence retry|sequence skip|voter reset|voter forget|switchover|lock --force|` +
 	`fence on|join|merge)` +
 	`( --group \w+)?((?: --fenced n\d(?:,n\d)*| --accept-data-loss| --last-resort| promote| --to n\d| n\d)*)`)
 
@@ -105,6 +106,9 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 		case (next.step.Has("accept-data-loss") || strings.HasPrefix(match[1], "with")) && !slices.Contains(candidates, next.machine):
 			next.machine = append(slices.Clone(candidates), next.machine)[0]
 			next.source = ""
+		}
+		if next.step.Has("skip") && !s.world.hasUnit((*unit).blocksDemote) { // any other hold must end by a retry
+			continue
 		}
 		if next.step.Kind == "unlock" && len(fields) == 1 {
 			next.step.Words = []string{"on=" + next.machine.name}
@@ -224,7 +228,8 @@ func (s *session) tryCommands() {
 	var refused []string
 	for range maxAdvice {
 		list := slices.Concat(fromRefusals, s.readAll())
-		isLast := func(a advice) bool { return a.step.Has("last-resort") || a.step.Kind == "apply" } // only if nothing else helps
+		// These are only for when nothing else helps.
+		isLast := func(a advice) bool { return a.step.Has("last-resort") || a.step.Has("skip") || a.step.Kind == "apply" }
 		list = append(slices.DeleteFunc(slices.Clone(list), isLast), lists.Filter(list, isLast)...)
 		i := slices.IndexFunc(list, func(a advice) bool {
 			term, isDone := s.done[a.String()]
@@ -261,6 +266,9 @@ func (s *session) tryCommands() {
 		s.tried = append(s.tried, next.String()+": done")
 		fromRefusals = nil
 		refused = nil
+		if next.step.Kind == "service-start" { // that may have been the cause of a hold
+			maps.DeleteFunc(s.done, func(command string, _ election.Term) bool { return strings.Contains(command, "retry") })
+		}
 		s.done[next.String()] = term
 		if s.world.await(j.calmTime(), s.isDone) {
 			break

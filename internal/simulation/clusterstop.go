@@ -37,7 +37,7 @@ func keepsReplica(status *levels.Status, shutdown *levels.OperationView) bool {
 
 // checkRemoval follows the removal of standbys from the in-sync set. A shutdown of all nodes must end the primary before it stops one.
 // A primary that has started since serves because that shutdown has failed. A forced one keeps its order only while the master's agent
-// answers, and a standby whose state the operator wipes leaves at once.
+// answers, and a standby leaves at once if the operator wipes its state, or shuts it down by a later command of its own.
 func (j *judge) checkRemoval(primary *unit, removed []levels.NodeID) {
 	if master := primary.system.agent(); j.ledger.isStopForced && (master == nil || master.begunAt > j.ledger.allStoppedAt) {
 		return
@@ -47,7 +47,10 @@ func (j *judge) checkRemoval(primary *unit, removed []levels.NodeID) {
 		operation, exists := standby.shutdown()
 		isOfAll := strings.HasPrefix(operation.Reason, levels.ClusterReason(levels.OperationClusterShutdown, ""))
 		isWiped := j.node(standby).blankAt != 0
-		if exists && isOfAll && primary.startedAt < j.ledger.allStoppedAt && !isWiped {
+		isTold := slices.ContainsFunc(j.world.operator.nodes[standby.index].shutdowns, func(o *order) bool {
+			return o.begin > j.ledger.allStoppedAt
+		})
+		if exists && isOfAll && primary.startedAt < j.ledger.allStoppedAt && !isWiped && !isTold {
 			text := fmt.Sprintf("the shutdown of all nodes stops %s before the primary on %s, so its copy is stale", node, primary.system.name)
 			j.report(InvariantNothingLost, primary.system.machine, text, "lost:copy")
 		}

@@ -147,8 +147,9 @@ func (j *judge) isRecoveryForbidden(m *machine) bool {
 // blocksDemote reports whether a demote callback keeps failing, and the operator has told the master to wait for its success.
 func (u *unit) blocksDemote() bool {
 	policy := u.system.run.settings["demote_failure"]
+	fails := u.has(faultDemoteFails) || u.lacksStore()
 
-	return (policy == "hold" || policy == "retry") && u.isPrimary() && u.has(faultDemoteFails) && u.system.hasLease() && u.isInDemote()
+	return (policy == "hold" || policy == "retry") && u.isPrimary() && fails && u.system.hasLease() && u.isInDemote()
 }
 
 // lacksServiceByHand reports whether an edit, or a statement that has lost an apply, has left a node with a file that lacks the service.

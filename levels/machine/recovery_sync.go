@@ -48,17 +48,20 @@ func (m *Machine) sync(ev SyncRequested) error {
 
 // syncUnit starts one unit, and leaves alone what else an operator has stopped.
 func (m *Machine) syncUnit(unit string, evenIfSkipped bool) error {
-	if !m.isAtRest() || m.state.Sync != nil {
+	run := m.state.Run
+	isHeldStart := run != nil && run.Phase == levels.PhaseHeld && (run.Sequence == levels.Init || run.Sequence == levels.Promote)
+	mayEndHold := isHeldStart && m.units.HasEnded(unit) // what has failed may need it
+	if !m.isAtRest() && !mayEndHold || m.state.Sync != nil {
 		return fmt.Errorf("start %s: %w: the node is starting or stopping units; repeat the command when that has ended", unit, levels.ErrBusy)
 	}
 	queue := m.targets.ActiveOf(unit)
 	for _, target := range queue {
 		last, _ := m.units.Outcome(target, unit)
-		if evenIfSkipped && !m.isStalled() && !m.units.HasEnded(unit) && last.Outcome == levels.OutcomeSkipped {
+		if evenIfSkipped && run == nil && !m.units.HasEnded(unit) && last.Outcome == levels.OutcomeSkipped {
 			m.setMemberOutcome(target, levels.Member{Unit: unit, Outcome: levels.OutcomeWaiting})
 		}
 	}
-	m.state.Sync = &SyncState{Only: unit, FailedOnly: m.isStalled(), Queue: queue}
+	m.state.Sync = &SyncState{Only: unit, FailedOnly: run != nil, Queue: queue}
 	m.syncNext()
 
 	return nil
@@ -124,6 +127,9 @@ func (m *Machine) syncDeadline(limits []time.Duration, slack time.Duration) leve
 // missingMembers returns the members of a target that are not known to be active. The result all is
 // true if none was active before, so that the target itself must be started.
 func (m *Machine) missingMembers(target levels.Target) (units []string, all bool) {
+	if only := m.state.Sync.Only; m.units.HasEndedAfterStart(target, only) {
+		return []string{only}, false
+	}
 	if sync := m.state.Sync; sync.FailedOnly {
 		return lists.Filter(m.units.FailedIn(target), func(unit string) bool {
 			return sync.Units == nil || slices.Contains(sync.Units, unit)

@@ -200,7 +200,7 @@ func (d *Driver) handleProperties(signal *dbus.Signal) {
 		st := parseState(changed)
 		d.link.ends.observe(signal.Path, st)
 		isRestarted := d.watch.contains(signal.Path) && d.restarts.observe(string(signal.Path), st)
-		hasChanged := d.watch.unitChanged(signal.Path, activeState) || d.guardChanged(signal.Path, activeState)
+		hasChanged := d.watch.unitChanged(signal.Path, st) || d.guardChanged(signal.Path, activeState)
 		if hasChanged || (isRestarted || isHolder) && !d.watch.isSuspended() {
 			d.notifyChanged()
 		}

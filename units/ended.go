@@ -32,6 +32,8 @@ type unitWatch struct {
 	// isQuiet means that changes are not reported.
 	isQuiet bool
 	ended   []levels.Member
+	// bounced has the units that a job has taken down since the last reading. A fast restart is over before anybody can read it.
+	bounced []dbus.ObjectPath
 	// recheck fires while a unit stops or is stopped, because no signal tells that it survives SIGKILL, that a package manager has
 	// finished, or that a required unit is back which is not watched.
 	recheck *time.Timer
@@ -44,18 +46,35 @@ func (s *state) coarse() coarseState { return coarseState{s.active(), s.inactive
 
 // unitChanged records the state that a signal reports. It returns true if the units must be read
 // again soon.
-func (w *unitWatch) unitChanged(path dbus.ObjectPath, activeState string) bool {
+func (w *unitWatch) unitChanged(path dbus.ObjectPath, st *state) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	was, watched := w.states[path]
-	is := (&state{activeState: activeState}).coarse()
+	is := st.coarse()
 	if !watched || was == is && !w.isReading {
 		return false
+	}
+	if was.isActive && !is.isActive && st.job != 0 && !w.isQuiet {
+		w.bounced = append(w.bounced, path)
 	}
 	w.states[path] = is
 	w.current = false
 
 	return !w.isQuiet
+}
+
+// takeRestarts returns a member in its restart for each unit that is back already, once.
+func (w *unitWatch) takeRestarts(states map[string]*state) (members []levels.Member) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, unit := range sortedUnits(states) {
+		if states[unit].active() && slices.Contains(w.bounced, unitObject(unit).path) {
+			members = append(members, levels.Member{Unit: unit, Outcome: levels.OutcomeWaiting, Reason: reasonInterrupted, IsRequested: true})
+		}
+	}
+	w.bounced = nil
+
+	return members
 }
 
 func (w *unitWatch) contains(path dbus.ObjectPath) bool {
@@ -190,6 +209,10 @@ func (d *Driver) endedUnits(ctx context.Context, s *session, units []string) (_ 
 		ended = d.giveBackStartLimits(ctx, s, states, ended)
 		d.describeStops(ctx, s, states, ended)
 		d.watch.store(states, ended)
+		if restarts := d.watch.takeRestarts(states); len(restarts) > 0 {
+			ended = append(ended, restarts...)
+			d.notifyChanged() // the next call shows that they run
+		}
 	}
 	restarting, err := d.restartingMembers(ctx, s, units)
 	if err != nil {
@@ -234,7 +257,7 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 				ended = append(ended, levels.Member{Unit: unit, Outcome: levels.OutcomeFailed, Reason: reasonSurvives})
 			} else if s.isInterrupted(ctx, unit, st) {
 				ended = append(ended, levels.Member{
-					Unit: unit, Outcome: levels.OutcomeWaiting, Reason: "systemd is stopping or starting it", IsStopping: st.activeState == "deactivating",
+					Unit: unit, Outcome: levels.OutcomeWaiting, Reason: reasonInterrupted, IsStopping: st.activeState == "deactivating",
 					IsRequested:  st.job != 0 && !st.waitsForRestart(), // a unit that has crashed goes down without a job
 					IsRestarting: isRestarting,
 				})
@@ -315,8 +338,9 @@ func (s *session) isInterrupted(ctx context.Context, unit string, st *state) boo
 func (s *state) hasEnded() bool { return s.down() && !strings.Contains(s.subState, "auto-restart") }
 
 const (
-	conditionUnmet   = "a condition for its start is not met"
-	stoppedOnRequest = advice.StoppedOnRequest
+	reasonInterrupted = "systemd is stopping or starting it"
+	conditionUnmet    = "a condition for its start is not met"
+	stoppedOnRequest  = advice.StoppedOnRequest
 )
 
 // classifyEnd returns the outcome of a started unit that is no longer active. It is done after a stop job or an announced exit, and if

@@ -218,3 +218,23 @@ func TestStartJobCountsAsARestart(t *testing.T) {
 	f.finish("db.service")
 	start.wait(t)
 }
+
+func TestFastRestartIsReportedOnce(t *testing.T) {
+	t.Parallel()
+	for steps, want := range map[string]int{"deactivating 7, inactive 7, active 7, = 0": 1, "reloading 7, active 7, = 0": 0} {
+		f := newFake(t)
+		f.target("cssc-init-0.target", map[string]*fakeUnit{"a.service": withoutMainProcess()})
+		d := newDriver(t, f)
+		endOf(t, d)
+		f.play(t, steps)
+		got := 0
+		for range 3 {
+			if endOf(t, d) == levels.OutcomeWaiting.String() {
+				got++
+			}
+		}
+		if got != want {
+			t.Errorf("%s: %d restarts, want %d", steps, got, want)
+		}
+	}
+}

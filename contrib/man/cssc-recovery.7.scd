@@ -26,8 +26,8 @@ alone, a stop or a restart gets 5 s more; a timer and an optional unit do not co
 check sets *start_period*. A move for a stop or a restart by hand counts against no later fault.
 
 *A service of the master alone gets one failover attempt*, because no standby can show whether it would work. If the fault appears on the
-new master too, it is _shared_. A process that still answers gets no further attempt within *flap_window* (10 minutes), because each attempt
-interrupts its other clients. A crash or a hang counts as a new fault if the service had worked for 30 s.
+new master within 30 s, it is _shared_. A process that still answers then gets no further attempt within *flap_window* (10 minutes), because
+each attempt interrupts its other clients. Neither does one that is only busy. Any other fault counts as new if the service had worked for 30 s.
 
 The limit of one attempt also applies where the result on a standby misleads:
 

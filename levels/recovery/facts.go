@@ -90,6 +90,7 @@ func (g *gatherer) describeFaults(faults []*Fault, dampedUntil map[faultKey]leve
 		f.portBit = g.Checks.portBits[f.check.Name]
 		f.bits = FaultBits(f.Fault)
 		f.wasGivenUpFor = g.past.recall(gaveUpWith, f.Fault) != nil
+		f.cameWithRole = g.past.recall(cameWithRole, f.Fault) != nil
 		f.wasLetGoFor = g.past.recall(letGoFor, f.Fault) != nil
 		f.dampedUntil = dampedUntil[keyOf(f.origin())]
 		f.course = u.course

@@ -126,6 +126,8 @@ type Fault struct {
 	isRelapse bool
 	// wasGivenUpFor means that the node had it when it last gave up the role.
 	wasGivenUpFor bool
+	// cameWithRole means that it has lately followed the role to this node.
+	cameWithRole bool
 	// dampedUntil is 0 unless the node has reached its limit of moves for it.
 	dampedUntil levels.Instant
 	// wasLetGoFor means that the node has lately stepped down for it.

@@ -55,6 +55,7 @@ const (
 	hasFault       failureKind = "fault"   // the node has the fault, or had it less than steadyTime ago
 	lacksComponent failureKind = "absent"  // a required component has not registered
 	gaveUpWith     failureKind = "gave up" // the node had the fault when it gave up the master role
+	cameWithRole   failureKind = "came"    // it had the fault soon after it became master, so that change of master did not help
 	movedForFault  failureKind = "move"    // it has handed over for the fault
 	letGoFor       failureKind = "let go"  // it has left the role to a node that it does not hear
 	askedInVain    failureKind = "request" // a move was refused by the named node, or has failed; At is ahead while the answer is open
@@ -212,6 +213,7 @@ func (m *Memory) TrackFaults(s *Supervision, situation *Situation, isAtRest bool
 	if s.hasOtherMaster() {
 		m.FormerMaster = s.Master
 	}
+	m.trackFirstVerdicts(&s.Node)
 	faults := newGatherer(s, m, situation).faults
 	isPresent := setOf(faults, (*Fault).key)
 	isSettledVice := s.Role == levels.RoleVice && isAtRest
@@ -228,6 +230,19 @@ func (m *Memory) TrackFaults(s *Supervision, situation *Situation, isAtRest bool
 	for _, fault := range faults {
 		if entry := m.recall(hasFault, fault.Fault); entry == nil || entry.Until != 0 {
 			m.remember(&s.Node, hasFault, levels.Fault{Kind: fault.Kind, Name: fault.Name}).Until = 0
+		}
+	}
+}
+
+// trackFirstVerdicts records the checks that a new master fails although their units answer, also in the start period.
+func (m *Memory) trackFirstVerdicts(n *Node) {
+	if !n.IsMaster || n.Now >= m.MasterSince.Add(steadyTime) {
+		return
+	}
+	for _, c := range n.Checks.all {
+		fault := levels.Fault{Kind: levels.FaultCheck, Name: c.Name}
+		if c.Failure != "" && c.Failure != levels.CheckBusy && m.recall(cameWithRole, fault) == nil {
+			m.remember(n, cameWithRole, fault)
 		}
 	}
 }

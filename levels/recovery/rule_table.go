@@ -128,8 +128,8 @@ func (n *Facts) heedsEarlierTry(f *Fault) bool {
 		return false
 	case n.isMeasuredElsewhere(f): // the present results count, until flap_limit shows that they mislead
 		return f.dampedUntil != 0 && !n.isAnew(f)
-	default: // each hiccup of a shared backend would otherwise stop a process that still serves its other clients
-		return f.isAtWork() || !n.isAnew(f)
+	default: // each wave of load, or hiccup of a shared backend, would otherwise stop a process that still serves its other clients
+		return f.check.Failure == levels.CheckBusy || f.isAtWork() && f.cameWithRole || !n.isAnew(f)
 	}
 }
 

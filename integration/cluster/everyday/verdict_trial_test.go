@@ -121,3 +121,34 @@ func TestTrialCommandsWaitForASlowService(t *testing.T) {
 		s.Expect(s.witness, 0, step.command+" && curl -sm1 "+siteURL, "waiting for check slow .* on "+step.master, "^"+step.master+"$")
 	}
 }
+
+// TestTrialFastRestartOfADatabaseMovesNothing restarts a server whose stop takes a millisecond, beside a service whose check needs it.
+func TestTrialFastRestartOfADatabaseMovesNothing(t *testing.T) {
+	s := newSite(t)
+	for _, node := range s.Without(s.witness) {
+		node.WriteFile(t, "/etc/systemd/system/db.service", "[Service]\nKillSignal=KILL\nSuccessExitStatus=KILL\n"+
+			"ExecStart=sh -c 'sleep 5; exec nginx -g \"daemon off;\"'\n")
+		node.WriteFile(t, "/etc/systemd/system/app.service", "[Service]\nExecStart=sleep infinity\n")
+	}
+	s.runOnBoth("systemctl daemon-reload")
+	s.run(s.n1, addSiteAddress, "cssc service add db --level 1 --check http://localhost/ --data disposable --yes",
+		"cssc service add app --level 2 --check http://localhost/index.html --yes")
+	s.WaitCheck(0, "")
+	before := s.WaitStable()
+	s.run(s.n1, "systemctl restart db")
+	s.WaitCheck(6, "")
+	s.WaitCheck(0, "")
+	s.RequireSameMaster(before)
+}
+
+func TestTrialRestartOfASlowProxyTellsOfTheMove(t *testing.T) {
+	s := newSite(t)
+	for _, node := range s.Without(s.witness) {
+		node.WriteFile(t, "/etc/systemd/system/slow.service", "[Service]\nExecStart=sh -c 'sleep 6; exec nginx -g \"daemon off;\"'\n")
+	}
+	s.runOnBoth("systemctl daemon-reload")
+	s.run(s.n1, addSiteAddress, "cssc service add slow --role all --check http://localhost/ --yes")
+	s.WaitCheck(0, "")
+	s.Expect(s.n1, 0, "cssc service restart slow", "the master role has left n1")
+	s.awaitPage(siteMoveLimit, s.n2)
+}

@@ -140,7 +140,7 @@ func (c serviceControl) run(ctx context.Context) error {
 		if c.isRestart {
 			document.Plan = []string{
 				"restart " + where, "until shortly after that, another service that fails is restarted in place and causes no failover",
-				levels.PlanWarning + "if it does not start again, the cluster may then fail over",
+				levels.PlanWarning + "the cluster may fail over if it does not start again, or if a standby serves while it takes seconds to start",
 			}
 		}
 		if last := nodes[len(nodes)-1]; c.isRestart && c.isPrimaryOn(ctx, agent, last) {
@@ -154,11 +154,20 @@ func (c serviceControl) run(ctx context.Context) error {
 		if c.isDryRun {
 			return configure.ShowApplied(c.App, document)
 		}
+		before, err := agent.Status(ctx)
+		if err != nil {
+			return c.wrap(err)
+		}
 		for _, node := range nodes {
 			if err := c.runOn(ctx, agent, node); err != nil {
 				return err
 			}
 			document.Nodes = append(document.Nodes, levels.NodeRollout{Node: node, State: levels.RolloutActive})
+		}
+		if after, err := agent.Status(ctx); err == nil && after.Master != before.Master {
+			moved := fmt.Sprintf("%sthe master role has left %s meanwhile; find out why: cssc log", levels.PlanWarning, before.Master)
+			notDone = append(notDone, moved)
+			document.Plan = append(document.Plan, moved)
 		}
 		for _, node := range away {
 			document.Nodes = append(document.Nodes, levels.NodeRollout{Node: node, State: levels.RolloutAway})

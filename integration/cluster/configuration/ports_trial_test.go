@@ -15,7 +15,7 @@ import (
 func TestTrialPortsChangeWhileANodeIsOff(t *testing.T) {
 	t.Parallel()
 	f := harness.NewCluster(t, 3, 2*time.Second)
-	before, lives := f.WaitStable(), f.RecorderProcesses()
+	before, life := f.WaitStable(), f.LastMaster(f.Records()).Name
 	spare := f.Spares(before)[0]
 	f.Fault("%s loses its power", spare.Name)
 	spare.PowerCut(t)
@@ -33,7 +33,7 @@ func TestTrialPortsChangeWhileANodeIsOff(t *testing.T) {
 	}
 	f.Boot(t, spare)
 	f.WaitStable()
-	keepsServing(f, before.Master, before.Term, lives[0])
+	keepsServing(f, before.Master, before.Term, life)
 	if got := spare.ReadFile(t, "/etc/cssc/cssc.toml"); got != text {
 		t.Errorf("the file of %s:\n%s\nwant:\n%s", spare.Name, got, text)
 	}

@@ -27,6 +27,12 @@ func (m *Machine) sync(ev SyncRequested) error {
 	case m.isStalled() && m.state.Sync == nil && !ev.NewOnly:
 		m.state.Sync = &SyncState{Repeat: true, FailedOnly: true}
 		m.syncNext()
+	case m.isHeldInStart() && m.state.Sync == nil && ev.NewOnly:
+		hasFailed := func(target levels.Target) bool {
+			return slices.ContainsFunc(m.state.Run.Participants, func(p ParticipantState) bool { return p.Target == target })
+		}
+		m.state.Sync = &SyncState{NewOnly: true, Queue: slices.DeleteFunc(m.activeTargets(), hasFailed)}
+		m.syncNext()
 	case m.state.Run != nil:
 		return fmt.Errorf("sync: %w: %v is in progress; repeat the command when it has ended", levels.ErrBusy, m.state.Run.Sequence)
 	case m.selectSync(func(s *SyncState) bool { return !s.FailedOnly || s.Task.Stop }):
@@ -46,11 +52,21 @@ func (m *Machine) sync(ev SyncRequested) error {
 	return nil
 }
 
+// isHeldInStart reports whether init or promote is held. An operator may then start services, because what has failed may need them.
+func (m *Machine) isHeldInStart() bool {
+	run := m.state.Run
+
+	return run != nil && run.Phase == levels.PhaseHeld && (run.Sequence == levels.Init || run.Sequence == levels.Promote)
+}
+
+func (m *Machine) activeTargets() []levels.Target {
+	return slices.SortedFunc(maps.Keys(m.targets.Active), layout.CompareStarts)
+}
+
 // syncUnit starts one unit, and leaves alone what else an operator has stopped.
 func (m *Machine) syncUnit(unit string, evenIfSkipped bool) error {
 	run := m.state.Run
-	isHeldStart := run != nil && run.Phase == levels.PhaseHeld && (run.Sequence == levels.Init || run.Sequence == levels.Promote)
-	mayEndHold := isHeldStart && m.units.HasEnded(unit) // what has failed may need it
+	mayEndHold := m.isHeldInStart() && m.units.HasEnded(unit)
 	if !m.isAtRest() && !mayEndHold || m.state.Sync != nil {
 		return fmt.Errorf("start %s: %w: the node is starting or stopping units; repeat the command when that has ended", unit, levels.ErrBusy)
 	}
@@ -73,7 +89,7 @@ func (m *Machine) syncNext() {
 	for len(sync.Queue) > 0 || sync.Repeat {
 		if len(sync.Queue) == 0 {
 			sync.Repeat = false
-			sync.Queue = slices.SortedFunc(maps.Keys(m.targets.Active), layout.CompareStarts)
+			sync.Queue = m.activeTargets()
 
 			continue
 		}

@@ -182,3 +182,18 @@ func TestTrialStopCommandIsOwed(t *testing.T) {
 		master = s.WaitRoles().Master
 	}
 }
+
+// TestTrialStoppedServiceStartsInAHold
+//
+// Goal: the command that starts a service works while a promote is held for the lack of that service.
+func TestTrialStoppedServiceStartsInAHold(t *testing.T) {
+	t.Parallel()
+	s, master := newScripts(t, 1, "[[component]]\nname = \"app\"\non_failure = \"hold\"\n")
+	s.install("db", "sh -c 'systemd-notify --ready; exec sleep infinity'", "NotifyAccess=all\n")
+	s.install("app", "cssc run-callback --component app --promote 4 -- systemctl is-active db", "")
+	s.Expect(master, 0, "cssc service add db --level 1 --yes && cssc service add app --role all --level 0 --yes")
+	s.Expect(master, 0, "cssc service stop db --yes && cssc lock --force --yes && cssc unlock --no-wait")
+	harness.AwaitOutput(t, master, "sequence=promote level=4 phase=held", "cssc", "status")
+	s.Expect(master, 0, "timeout 30 cssc service start db && systemctl is-active db && cssc sequence retry")
+	s.WaitCheck(0, "")
+}

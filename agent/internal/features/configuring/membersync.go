@@ -29,8 +29,9 @@ func (m *memberSyncPart) deadline() levels.Instant {
 	if m.activation.isStaged || m.activation.previous != nil { // a resource must stop before the one that replaces it starts
 		return timers.Never
 	}
+	isAtRest := m.View.Run == nil && m.View.State == levels.StateUp || m.View.Run != nil && m.View.Run.Phase == levels.PhaseHeld
 
-	return timers.If(m.isWanted && !m.isAsking && m.Startup.AcceptsRequests && m.View.Run == nil && m.View.State == levels.StateUp, m.at)
+	return timers.If(m.isWanted && !m.isAsking && m.Startup.AcceptsRequests && isAtRest, m.at)
 }
 
 // follow requests a sync if one is due and the machine has received all events.

@@ -52,6 +52,8 @@ type CheckView struct {
 	StopTime   time.Duration `json:"stop_time,omitempty"`
 	// IsNotServing means that a unit of all nodes has not served for fall attempts, while it is restarted or in its default start period.
 	IsNotServing bool `json:"not_serving,omitempty"`
+	// AnswersWrongly means that its unit answers with an error, also in its start period.
+	AnswersWrongly bool `json:"answers_wrongly,omitempty"`
 	// HasBacklog means that a busy unit has left connections to the checked port unaccepted.
 	HasBacklog bool `json:"backlog,omitempty"`
 	// Untested means that a check of a port passes without an answer from a machine outside the cluster.

@@ -167,6 +167,7 @@ checks[].never_passed                          boolean, optional
 checks[].occupied                              boolean, optional
 checks[].stop_time                             duration, optional
 checks[].not_serving                           boolean, optional
+checks[].answers_wrongly                       boolean, optional
 checks[].backlog                               boolean, optional
 checks[].untested                              boolean, optional
 checks[].peer_lost                             boolean, optional
@@ -392,6 +393,7 @@ cluster_checks[].never_passed                  boolean, optional
 cluster_checks[].occupied                      boolean, optional
 cluster_checks[].stop_time                     duration, optional
 cluster_checks[].not_serving                   boolean, optional
+cluster_checks[].answers_wrongly               boolean, optional
 cluster_checks[].backlog                       boolean, optional
 cluster_checks[].untested                      boolean, optional
 cluster_checks[].peer_lost                     boolean, optional

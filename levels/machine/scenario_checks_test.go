@@ -40,6 +40,7 @@ func checksOf(named map[string]string) (observed ChecksObserved) {
 			check.State, check.Output, check.IsNotServing = levels.CheckUnknown, "refused", true
 		case "answer", "backend", "busy":
 			check.State, check.Failure = levels.CheckFailing, levels.CheckFailure(state)
+			check.AnswersWrongly = state != "busy"
 		case "minor", "major":
 			check.State, check.Weight = levels.CheckFailing, levels.CheckWeight(state)
 		case "cold", "cold-answer":

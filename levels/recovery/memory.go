@@ -241,7 +241,7 @@ func (m *Memory) trackFirstVerdicts(n *Node) {
 	}
 	for _, c := range n.Checks.all {
 		fault := levels.Fault{Kind: levels.FaultCheck, Name: c.Name}
-		if c.Failure != "" && c.Failure != levels.CheckBusy && m.recall(cameWithRole, fault) == nil {
+		if c.AnswersWrongly && m.recall(cameWithRole, fault) == nil {
 			m.remember(n, cameWithRole, fault)
 		}
 	}

@@ -152,3 +152,20 @@ func TestTrialRestartOfASlowProxyTellsOfTheMove(t *testing.T) {
 	s.Expect(s.n1, 0, "cssc service restart slow", "the master role has left n1")
 	s.awaitPage(siteMoveLimit, s.n2)
 }
+
+// TestTrialHiccupsOfABackendMoveTheRoleOnce lets the second hiccup come when the new master has served for more than 30 s.
+func TestTrialHiccupsOfABackendMoveTheRoleOnce(t *testing.T) {
+	s := newSite(t)
+	s.run(s.n1, addSiteAddress, "cssc service add nginx --role master --check http://localhost/index.html --data disposable --yes")
+	s.WaitCheck(0, "")
+	const fail, repair = "mv /var/www/html/index.html /run", "mv /run/index.html /var/www/html"
+	s.runOnBoth(fail)
+	harness.AwaitSuccess(t, s.n2, "grep 'index.html.* 404 ' /var/log/nginx/access.log")
+	s.runOnBoth(repair)
+	harness.AwaitSuccess(t, s.n2, "test $(grep -c 'index.html.* 200 ' /var/log/nginx/access.log) -gt 5")
+	before := s.WaitStable()
+	s.run(s.n2, "tail -n0 -f /var/log/nginx/access.log | head -n35 >/dev/null")
+	s.runOnBoth(fail)
+	harness.AwaitSuccess(t, s.n2, "test $(tail -n5 /var/log/nginx/access.log | grep -c ' 404 ') = 5")
+	s.RequireSameMaster(before)
+}

@@ -188,6 +188,7 @@ func (m *Machine) Result() checkwire.Result {
 	if result.State == levels.CheckPassing {
 		result.Failures = m.streak
 	}
+	result.AnswersWrongly = isAnswer(result.Failure) && (result.State == levels.CheckFailing || result.State == levels.CheckUnknown)
 	if result.State == levels.CheckFailing {
 		result.SinceStart = !m.isUp && m.order.Check.Unit != ""
 		result.IsOccupied = m.occupiedFor > 0

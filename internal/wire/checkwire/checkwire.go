@@ -61,6 +61,8 @@ type Result struct {
 	State levels.CheckState
 	// Failures counts the failed attempts in a row of a check that still passes.
 	Failures int `json:",omitempty"`
+	// AnswersWrongly is that of levels.CheckView.
+	AnswersWrongly bool `json:",omitempty"`
 	// HasBacklog, Failure, SinceStart, IsOccupied and StopTime are those of levels.CheckView.
 	HasBacklog bool                `json:",omitempty"`
 	Failure    levels.CheckFailure `json:",omitempty"`

@@ -270,6 +270,7 @@ func (p *checkPart) publish(now levels.Instant) {
 			SinceStart: result.SinceStart, NeverPassed: result.State == levels.CheckFailing && !tracked.order.HasPassed, Weight: check.Weight,
 			PeerLost: result.PeerLost && result.State == levels.CheckPassing, IsOccupied: result.IsOccupied, StopTime: result.StopTime,
 			HasBacklog: result.HasBacklog && result.Failure == levels.CheckBusy, IsNotServing: result.IsNotServing,
+			AnswersWrongly: result.AnswersWrongly,
 		}
 	}
 	node := p.ofOtherGroups()

@@ -130,7 +130,8 @@ The situation *own fault*, and:
 
 - *no successor*: no other node can take over.
 - *same fault*: the other node has the same fault now, or has failed to start the unit, which a restart here may repair.
-- *no gain*: the faults of the other node weigh as much as those of this one, or more.
+- *no gain*: the faults of the other node weigh as much as those of this one, or more. Against a crash, a service that did
+  not start there counts too.
 - *doubt*: a check or unit of the other node has not passed yet, and gets 20 s, or any time while clients here are served.
 - *settling*: clients lose little meanwhile, so the other node gets 0.2 s to report the same fault.
 - *new master*: a node that is becoming master gives the others 2 s to report the same fault.

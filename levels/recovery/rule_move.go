@@ -171,6 +171,9 @@ func (n *Facts) weighMove(move *Move, peer *peerFacts, assumed, own levels.Handi
 	if hasFailedBefore && remembered >= own && !n.isAnew(f) {   // only a repair of the peer would make it better
 		d = d.notBefore(n.nextTurn(f), levels.RuleNextTurn)
 	}
+	startsAgain := f.Kind == levels.FaultUnit && f.isRestartable() && !f.course.start.hasFailed()
+	wouldHandBack := standing.Lacked >= own && !peer.hasFailedWith(f) // it could not run another service
+	d = d.unless(startsAgain && wouldHandBack && n.servesClients, ruleNoGain)
 	if peer.IsLastResort { // any other node goes first
 		move.expected = ^levels.Handicap(0)
 	}

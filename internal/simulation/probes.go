@@ -26,6 +26,9 @@ func (k *check) passesProbe(from *system) bool {
 	case k.Check.Kind == config.CheckPing:
 		return true
 	default:
-		return holder.system.systemd.unit(unitOf(from.world.side)).isActive() && (holder.system == from || !holder.has(faultWebClosed))
+		isWebActive := holder.cluster().system.systemd.unit(unitOf("web")).isActive() // it listens on the address of a group too
+		isListening := isWebActive || holder.system.systemd.unit(unitOf(from.world.side)).isActive()
+
+		return isListening && (holder.system == from || !holder.has(faultWebClosed))
 	}
 }

@@ -285,6 +285,9 @@ func (p *localDataPart) guardRelease(proceed func(objection string)) (delays boo
 	p.last = last
 	p.Tasks.Run(lastLookTimeout, func(ctx context.Context) tasks.Result {
 		results, err := checker.LookAtData(ctx, p.dial, p.Units, orders)
+		if err != nil { // the checker may just have crashed, and a reboot of the machine cannot be undone for that
+			results, err = checker.LookAtData(ctx, p.dial, p.Units, orders)
+		}
 
 		return func() {
 			last.writeUntil = p.Clock().Add(lastLookTimeout)

@@ -134,10 +134,11 @@ func followOldTool(s *Sight) Duty {
 }
 
 // Forgotten returns the move of which a node without a record knows nothing, because it was restored from an earlier backup, or nil.
-// If the tool also runs on the node that has the record, an operator has given it another purpose.
+// If the tool also runs on the node that has the record, an operator has given it another purpose. A way back that has only begun
+// leaves the addresses with cssc.
 func Forgotten(self levels.NodeID, tool string, other *Report) *Record {
 	record := other.Record
-	if record == nil || record.Tool != tool || record.IsBack || !slices.Contains(record.Nodes, self) {
+	if record == nil || record.Tool != tool || record.IsBack && !other.Claims || !slices.Contains(record.Nodes, self) {
 		return nil
 	}
 	if !other.HasAddresses || other.IsActive() || other.IsEnabled() {

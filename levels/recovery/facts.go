@@ -39,7 +39,7 @@ func Gather(s *Supervision, past *Memory, situation *Situation) *Facts {
 		onFailure: s.OnFailure, failback: s.Failback, memory: s.memory(),
 		hasRun: g.HasRun, runStarted: g.RunStarted, isIdle: g.IsIdle, hasSync: g.HasSync, isSyncStopping: g.IsStopping,
 		faults: g.faults, idle: g.idle, ended: g.ended, interruption: s.interruption,
-		hasOtherClients: s.Health.HasClients, asksNeighbors: s.Checks.asksNeighbors,
+		hasOtherClients: s.Health.HasClients, asksNeighbors: s.Checks.asksNeighbors, isPeerLost: s.Checks.isPeerLost,
 		masterSince: past.MasterSince, electedAt: past.ElectedAt,
 
 		letsGo:           past.LettingGo(&s.Node) != nil,

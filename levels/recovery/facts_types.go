@@ -74,6 +74,8 @@ type Facts struct {
 	interruption interruption
 	// asksNeighbors means that a network check has a machine to ask.
 	asksNeighbors bool
+	// isPeerLost means that the only other node on a network that works has stopped answering there.
+	isPeerLost bool
 
 	// peers are the other eligible nodes, in the order of the node table.
 	peers []peerFacts

@@ -37,6 +37,8 @@ type Checks struct {
 	answeredPorts uint8
 	// asksNeighbors means that a network check has a machine to ask.
 	asksNeighbors bool
+	// isPeerLost is Facts.isPeerLost.
+	isPeerLost bool
 	// hasOfReach means that a check of whether clients reach the node does not pass.
 	hasOfReach bool
 	// hasNotServing means that a unit of all nodes does not serve, and has no verdict yet.
@@ -58,6 +60,7 @@ func NewChecks(views []levels.CheckView) Checks {
 			checks.answeredPorts |= checks.portBits[c.Name]
 		}
 		checks.asksNeighbors = checks.asksNeighbors || reading.Sensor == clientnet.Neighbors && !reading.HasNobodyToAsk
+		checks.isPeerLost = checks.isPeerLost || c.PeerLost
 		checks.hasOfReach = checks.hasOfReach || c.isOfReach() && (c.State == levels.CheckFailing || c.IsNotServing)
 		checks.hasNotServing = checks.hasNotServing || c.IsNotServing
 	}

@@ -223,8 +223,10 @@ func (n *Facts) letGoTime(peer *peerFacts, f *Fault) due {
 	hasSteppedDownInVain := f.wasLetGoFor && !n.wasSteady(f)
 	isTried := isOld || n.hasRun || hasSteppedDownInVain
 	isCertain := n.isDown(f) || n.judgesPort(f)
+	isPeerOff := f.check.isOfReach() && n.isPeerLost && len(n.peers) == 1 // the clients of that other network would lose their service in vain
 	d := due{}.
 		unless(!isCertain || !f.handicap.AffectsClients(), ruleUncertain).
+		unless(isPeerOff, ruleNoSuccessor).
 		unless(isTried && n.servesDespite(f), ruleSteppedDown)
 	if isTried {
 		return d.notBefore(n.masterSince.Add(roundTime), ruleSteppedDown)

@@ -263,13 +263,13 @@ func TestScriptsDoNotServeThemselves(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, _ = output.Read(make([]byte, 1))
-		if got := servesItself(uint32(process.Process.Pid)); got != want {
+		if got := isProgram(uint32(process.Process.Pid)); got != want {
 			t.Errorf("%s: got %t", line, got)
 		}
 		_ = input.Close()
 		_ = process.Wait()
 	}
-	if servesItself(0) {
+	if isProgram(0) {
 		t.Error("an unknown process serves itself")
 	}
 }

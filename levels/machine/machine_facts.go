@@ -81,6 +81,12 @@ func (m *Machine) work() *recovery.Work {
 	if m.state.Sync != nil {
 		work.Syncing = m.state.Sync.units(m.targets)
 	}
+	if start := m.callbacks.Start; start != nil { // its late success would end a restart that had just stopped the unit
+		work.Syncing = m.state.Sync.units(m.targets)
+		for _, unit := range start.Units {
+			work.Syncing[unit] = true
+		}
+	}
 	for _, sync := range m.syncs() {
 		work.HasSync = true
 		work.HasFullSync = work.HasFullSync || !sync.FailedOnly

@@ -25,8 +25,8 @@ const maxAdvice = 16
 
 // commandPattern finds the commands in a text that change something, each with the words that say where to run it.
 var commandPattern = regexp.MustCompile(`(?:(on n\d|there|with the best copy of the data): )?` +
-	`cssc (failover|resume|start|sync|service start \w+|unlock|sequence retry|sequence skip|voter reset|voter forget|switchover|lock --force|` +
-	`fence on|join|merge)` +
+	`cssc (failover|resume|start|sync|service start \w+|unlock|sequence retry|sequence skip|voter reset|voter forget|switchover|` +
+	`lock --force|fence on|join|merge)` +
 	`( --group \w+)?((?: --fenced n\d(?:,n\d)*| --accept-data-loss| --last-resort| promote| --to n\d| n\d)*)`)
 
 // disposablePattern finds the command that ends the hold of a service with local files.
@@ -107,13 +107,10 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 			next.machine = append(slices.Clone(candidates), next.machine)[0]
 			next.source = ""
 		}
-		if next.step.Has("skip") && !s.world.hasUnit((*unit).blocksDemote) { // any other hold must end by a retry
-			continue
-		}
 		if next.step.Kind == "unlock" && len(fields) == 1 {
 			next.step.Words = []string{"on=" + next.machine.name}
 		}
-		if next.step.Kind != "failover" || len(fields) > 1 && s.mayChoose(next.machine, candidates) {
+		if s.mayFollow(next, candidates) {
 			list = append(list, next.inGroup(match[3] != ""))
 		}
 	}
@@ -122,6 +119,15 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 	}
 
 	return list
+}
+
+// mayFollow leaves a skip to the demote that cannot succeed. Any other hold must end by a retry.
+func (s *session) mayFollow(a advice, candidates []*machine) bool {
+	if a.step.Has("skip") {
+		return s.world.hasUnit((*unit).blocksDemote)
+	}
+
+	return a.step.Kind != "failover" || len(a.step.Words) > 0 && s.mayChoose(a.machine, candidates)
 }
 
 // readStatus returns the commands that "cssc status", "cssc explain" and "cssc doctor" name on a listed machine. The first one that helps
@@ -266,14 +272,18 @@ func (s *session) tryCommands() {
 		s.tried = append(s.tried, next.String()+": done")
 		fromRefusals = nil
 		refused = nil
-		if next.step.Kind == "service-start" { // that may have been the cause of a hold
-			maps.DeleteFunc(s.done, func(command string, _ election.Term) bool { return strings.Contains(command, "retry") })
-		}
-		s.done[next.String()] = term
+		s.noteDone(next, term)
 		if s.world.await(j.calmTime(), s.isDone) {
 			break
 		}
 	}
+}
+
+func (s *session) noteDone(a advice, term election.Term) {
+	if a.step.Kind == "service-start" { // that may have been the cause of a hold
+		maps.DeleteFunc(s.done, func(command string, _ election.Term) bool { return strings.Contains(command, "retry") })
+	}
+	s.done[a.String()] = term
 }
 
 // follow gives the command. The lock of a master is in force while its command still waits for a successor.

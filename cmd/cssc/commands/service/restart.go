@@ -154,20 +154,14 @@ func (c serviceControl) run(ctx context.Context) error {
 		if c.isDryRun {
 			return configure.ShowApplied(c.App, document)
 		}
-		before, err := agent.Status(ctx)
+		moved, err := c.runOnAll(ctx, agent, nodes)
 		if err != nil {
-			return c.wrap(err)
+			return err
 		}
+		notDone = append(notDone, moved...)
+		document.Plan = append(document.Plan, moved...)
 		for _, node := range nodes {
-			if err := c.runOn(ctx, agent, node); err != nil {
-				return err
-			}
 			document.Nodes = append(document.Nodes, levels.NodeRollout{Node: node, State: levels.RolloutActive})
-		}
-		if after, err := agent.Status(ctx); err == nil && after.Master != before.Master {
-			moved := fmt.Sprintf("%sthe master role has left %s meanwhile; find out why: cssc log", levels.PlanWarning, before.Master)
-			notDone = append(notDone, moved)
-			document.Plan = append(document.Plan, moved)
 		}
 		for _, node := range away {
 			document.Nodes = append(document.Nodes, levels.NodeRollout{Node: node, State: levels.RolloutAway})
@@ -177,6 +171,24 @@ func (c serviceControl) run(ctx context.Context) error {
 		return c.PrintResult(document, "%s%s\n", c.PlanText("", notDone),
 			c.DoneLine(fmt.Sprintf("%s %s on %s", c.unit, verb, diagnose.JoinNodes(nodes, ", "))))
 	})
+}
+
+// runOnAll returns a warning if the master has changed meanwhile.
+func (c serviceControl) runOnAll(ctx context.Context, agent *cli.Agent, nodes []levels.NodeID) (warnings []string, _ error) {
+	before, err := agent.Status(ctx)
+	if err != nil {
+		return nil, c.wrap(err)
+	}
+	for _, node := range nodes {
+		if err := c.runOn(ctx, agent, node); err != nil {
+			return nil, err
+		}
+	}
+	if after, _ := agent.Status(ctx); after != nil && after.Master != before.Master { // the work is done in any case
+		warnings = []string{fmt.Sprintf("%sthe master role has left %s meanwhile; find out why: cssc log", levels.PlanWarning, before.Master)}
+	}
+
+	return warnings, nil
 }
 
 // isPrimaryOn is only for the plan. If the node does not answer, the restart reports that.

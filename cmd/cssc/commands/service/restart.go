@@ -140,7 +140,7 @@ func (c serviceControl) run(ctx context.Context) error {
 		if c.isRestart {
 			document.Plan = []string{
 				"restart " + where, "until shortly after that, another service that fails is restarted in place and causes no failover",
-				levels.PlanWarning + "the cluster may fail over if it does not start again, or if a standby serves while it takes seconds to start",
+				levels.PlanWarning + "if it does not start again, or only after seconds while a standby serves, the cluster may fail over",
 			}
 		}
 		if last := nodes[len(nodes)-1]; c.isRestart && c.isPrimaryOn(ctx, agent, last) {

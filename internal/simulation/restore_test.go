@@ -157,14 +157,15 @@ func TestStatementSucceedsBesideAGroupThatHasNoticedNoRestore(t *testing.T) {
 	}
 }
 
+const lastInSyncIsMoved = " db=master\n+5s power-cut n2\n+20s power-cut n1\n+0s back-up n1\n+0s restore n1\n+0s boot n2\n+50s "
+
 func TestStaleNodeNamesTheCopyThatWasLastInSync(t *testing.T) {
-	const moved = " db=master\n+5s power-cut n2\n+20s power-cut n1\n+0s back-up n1\n+0s restore n1\n+0s boot n2\n+50s "
 	for cluster, c := range map[string]struct{ says, advised string }{
 		"nodes=n1,n2":                            {"n1 was the only node in sync", "last-resort"},
 		"nodes=n1,n2,n3 witness=n3":              {"last in sync: n1", "last-resort"},
 		"nodes=n1,n2 cssc_witness=1 keyring=yes": {"last in sync: n1", "accept-data-loss"},
 	} {
-		text := "settings " + cluster + moved
+		text := "settings " + cluster + lastInSyncIsMoved
 		if shown, _ := statusTexts(statusAfter(t, text+"boot n2")); !strings.Contains(shown, c.says) || strings.Contains(shown, "the data is on") {
 			t.Errorf("%s: want %q, and no other place for the data, in:\n%s", cluster, c.says, shown)
 		}
@@ -173,6 +174,16 @@ func TestStaleNodeNamesTheCopyThatWasLastInSync(t *testing.T) {
 			t.Errorf("%s: the master is %q after the advised command:\n%s", cluster, status.Master, shown)
 		}
 	}
+}
+
+func TestCopyThatWasLastInSyncSendsNobodyToTheStaleNode(t *testing.T) {
+	playUnjudged(t, "settings nodes=n1,n2"+lastInSyncIsMoved+"boot n2", time.Second/2, func(t *testing.T, w *world) {
+		t.Helper()
+		shown, _ := statusTexts(w.machine("n1").freshStatus(t.Context()))
+		if first, _, _ := strings.Cut(shown, "\n"); !strings.Contains(first, "--last-resort") || strings.Contains(shown, "run on n2") {
+			t.Errorf("got:\n%s", shown)
+		}
+	})
 }
 
 func TestCopyThatIsKnownToBeOldIsNotRecommended(t *testing.T) {

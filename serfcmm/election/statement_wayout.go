@@ -60,7 +60,8 @@ func (m *Machine) WayOut() string {
 	} else if command != "" {
 		return wordWayOut(conditions, "", command)
 	}
-	if other := m.otherFounder(); other != "" { // a statement there may cost less
+	hasBestData := m.lacksValue() && m.marking.finding.WasLastInSync
+	if other := m.otherFounder(); other != "" && !hasBestData { // a statement there may cost less
 		if m.lacksValue() && m.peers[other].stamp != (Stamp{}) { // even the last resort would
 			return fmt.Sprintf(advice.AskThere, other)
 		}

@@ -2,6 +2,7 @@ package levels
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -14,7 +15,7 @@ const (
 	// MaxReplicaReports bounds the nodes of one report.
 	MaxReplicaReports = 32
 	// MaxReplicaText bounds the state and the obstacle of a report, in bytes. The rest is cut off.
-	MaxReplicaText = 200
+	MaxReplicaText = 1000
 	// MaxSetAside bounds the entries of one report on data that were set aside, and MaxSetAsidePath their paths, in bytes.
 	MaxSetAside     = 16
 	MaxSetAsidePath = 1024
@@ -57,11 +58,16 @@ type ReplicaReport struct {
 	// State is a short text for operators, such as "streaming" or "copying, 40 %".
 	State string `json:"state,omitempty"`
 	// Obstacle, if it is not empty, says why no switchover should go to the node. It does not prevent a failover.
-	// On the master it says what impairs the service.
+	// On the master it says what impairs the service. One that begins with PlanWarning does not fail the status.
 	Obstacle string `json:"obstacle,omitempty"`
 	// Freshness and IsExcluded show the node's StandbyReport. The agent sets them.
 	Freshness  Freshness `json:"freshness,omitempty"`
 	IsExcluded bool      `json:"excluded,omitempty"`
+}
+
+// HasLastingObstacle reports whether it has one that is more than a warning.
+func (r ReplicaReport) HasLastingObstacle() bool {
+	return r.Obstacle != "" && !strings.HasPrefix(r.Obstacle, PlanWarning)
 }
 
 // Freshness says whether a standby may serve readers. It is empty on the master, and if the service does not say.
@@ -123,6 +129,8 @@ type ReplicaView struct {
 	ReplicaReport
 
 	InSync bool `json:"in_sync"`
+	// IsSilent means that the node answers, but that no service reports there, as on a new machine.
+	IsSilent bool `json:"silent,omitempty"`
 }
 
 // Members returns the nodes that are in sync.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -41,6 +42,7 @@ func Replication(
 			view.Replicas = append(view.Replicas, levels.ReplicaView{
 				ReplicaReport: mergeReports(reportOn(node.Node, reports[ReplicaSource{master, component}]), own),
 				InSync:        view.HasSet && !slices.Contains(node.OutOfSync, component),
+				IsSilent:      node.Alive && !own.IsReported(),
 			})
 		}
 		views = append(views, view)
@@ -73,7 +75,8 @@ func ReplicaObstacles(replication []levels.ReplicationView, node levels.NodeID) 
 	for _, view := range replication {
 		for _, replica := range view.Replicas {
 			if replica.Node == node && replica.Obstacle != "" {
-				obstacle := advice.Problem(levels.NewProblem, advice.SuccessorReplicaUnfit, view.Component, replica.Obstacle).WithNode(node)
+				text := strings.TrimPrefix(replica.Obstacle, levels.PlanWarning)
+				obstacle := advice.Problem(levels.NewProblem, advice.SuccessorReplicaUnfit, view.Component, text).WithNode(node)
 				obstacle.Forceable = true
 				list = append(list, obstacle)
 			}

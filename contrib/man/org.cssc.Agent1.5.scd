@@ -121,10 +121,10 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Deletes the in-sync set of a service that the cluster no longer runs. Refused like AddInSync.
 
 *ReportReplicas(s component, a(sxss) replicas, t flags)*
-	Replaces what this node's service has reported about the copies of its data: node, lag in bytes or -1, state, and obstacle. The master's service may report on up to 32 nodes, any other one on its own node. An obstacle refuses an unforced switchover to that node, but neither a failover nor the handover of a failed master. Texts are cut off at 200 bytes, and a report expires after 30 seconds.
+	Replaces what this node's service has reported about the copies of its data: node, lag in bytes or -1, state, and obstacle. The master's service may report on up to 32 nodes, any other one on its own node. An obstacle refuses an unforced switchover to that node, but neither a failover nor the handover of a failed master; those go to another standby if there is one without. It also fails the status, unless it begins with "warning: ". Texts are cut off at 1000 bytes, and a report expires after 30 seconds.
 
 *ReportSetAside(s component, a(ssxb) directories, t flags)*
-	Replaces the list of up to 16 directories in which this node's service has set data aside: absolute path, reason, size in bytes or -1, and whether an earlier release has done it. The reason is a clause that can follow "because". The status of all nodes shows each as the problem set-aside or set-aside-old, which hinders no operation. Paths are cut off at 1024 bytes and reasons at 200, and a report expires after 30 seconds.
+	Replaces the list of up to 16 directories in which this node's service has set data aside: absolute path, reason, size in bytes or -1, and whether an earlier release has done it. The reason is a clause that can follow "because". The status of all nodes shows each as the problem set-aside or set-aside-old, which hinders no operation. Paths are cut off at 1024 bytes and reasons at 1000, and a report expires after 30 seconds.
 
 *ReportStandby(s component, t current_usec, t flags)*
 	Says for how long from now this node's copy is recent enough for readers; more than 30 seconds count as 30. Afterwards the copy is stale until the next call, and a vice has no addresses. Flag 1 means that the copy is excluded from the in-sync set for good. The report counts while the component has a set, and until the node reboots.

@@ -104,7 +104,7 @@ func ReplicationGrid(a *cli.App, views []levels.ReplicationView) *cli.Grid {
 				state = strings.TrimPrefix(state+"; too old for readers", "; ")
 			}
 			if replica.Obstacle != "" {
-				state = strings.TrimPrefix(state+"; warning: "+replica.Obstacle, "; ")
+				state = strings.TrimPrefix(state+"; "+levels.PlanWarning+strings.TrimPrefix(replica.Obstacle, levels.PlanWarning), "; ")
 			}
 			g.Add(cli.Printable(view.Component), p.Name(replica.Node), inSync, diagnose.SizeText(replica.LagBytes), cli.Printable(state))
 			groups = append(groups, view.Group)

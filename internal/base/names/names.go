@@ -3,6 +3,8 @@
 // A file that one package alone reads and writes is named there, relative to a directory from here.
 package names
 
+import "strings"
+
 // The configuration.
 const (
 	ConfigDir = "/etc/cssc"
@@ -123,3 +125,14 @@ const StopFailed = "stop failed"
 // StoppedDropIn marks a service that is stopped on all nodes. It has a condition that never holds. systemctl status shows the path in that
 // condition, which names the command that ends it.
 const StoppedDropIn = "50-cssc-stopped.conf"
+
+// JoinCommand returns the command that sets a new machine up for a component or a unit of one of the adapters, or "".
+func JoinCommand(name string) string {
+	for _, adapter := range []string{"postgresql", "drbd"} {
+		if rest, _ := strings.CutPrefix(name, UnitPrefix); strings.HasPrefix(rest, adapter) {
+			return UnitPrefix + adapter + " join"
+		}
+	}
+
+	return ""
+}

@@ -8,7 +8,7 @@ import (
 )
 
 // Steps is a set of steps that a node takes on its way into a role and out of it.
-type Steps uint8
+type Steps uint16
 
 // The steps. Each comment says what the node does while the step is held.
 const (
@@ -28,6 +28,8 @@ const (
 	Rest
 	// Read: as vice, it has no lease, and so no address.
 	Read
+	// Precede: it gets a role only after the nodes without a fault.
+	Precede
 )
 
 // Keeps names the role that a hold on Stand leaves to a node that has it.

@@ -12,12 +12,16 @@ func (m *Machine) Stand(f *Facts, holds Holds) election.ReadinessChanged {
 	view := f.View
 	hasStarted := m.isAllowed || f.IsRestored && view.Role.Leads()
 	isBarred := slices.ContainsFunc(holds, func(hold Hold) bool { return hold.Blocks&Stand != 0 && !m.keepsRole(view, hold.Keeps) })
+	handicap := electionHandicap(f)
+	if holds.Block(Precede) {
+		handicap = max(handicap, levels.HandicapMinor)
+	}
 
 	return election.ReadinessChanged{
 		Readiness: election.Readiness{
 			Qualified: hasStarted && isElectable(view) && !isBarred,
 			Up:        view.State == levels.StateUp || view.State == levels.StateShuttingDown, // the vice stays one until it is demoted
-			Faults:    uint8(electionHandicap(f)),
+			Faults:    uint8(handicap),
 			InBackoff: hasStarted && view.Qualified && view.Barred != nil && !isBarred && !isGivingUpRole(view),
 			IsStale:   holds.Block(Read),
 		},

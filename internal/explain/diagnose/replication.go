@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
@@ -27,7 +28,7 @@ func replicationProblems(status *levels.Status) []levels.Problem {
 				list = append(list, advise(advice.NotInSync, outOfSyncText(status, &view, replica)).WithNode(node.Node))
 			case replica.Obstacle != "" && node.Node == status.Master:
 				list = append(list, advise(advice.PrimaryUnfit, view.Component, node.Node, replica.Obstacle).WithNode(node.Node))
-			case replica.Obstacle != "" && !replica.IsExcluded:
+			case replica.HasLastingObstacle() && !replica.IsExcluded:
 				list = append(list, advise(advice.ReplicaUnfit, view.Component, node.Node, replica.Obstacle).WithNode(node.Node))
 			case replica.Freshness == levels.FreshnessStale && replica.IsReported() && status.IsServing() && node.Node != status.Master:
 				list = append(list, advise(advice.ReplicaStale, view.Component, node.Node).WithNode(node.Node))
@@ -46,6 +47,9 @@ func outOfSyncText(status *levels.Status, view *levels.ReplicationView, replica 
 	isRestored := node.ReportedProblem().Kind == levels.ProblemStateDamaged
 	if members := view.Members(); status.Master == "" && len(members) > 0 && !isRestored {
 		text += "; the data is on " + JoinNodes(members, ", ")
+	}
+	if join := names.JoinCommand(view.Component); join != "" && replica.IsSilent && status.Master != "" {
+		text += "; if it is a new machine, run there: " + join
 	}
 	if replica.Obstacle != "" {
 		text += "; " + replica.Obstacle

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/decide/takeover"
 	"github.com/cssc-ha/cssc/levels"
@@ -177,6 +179,8 @@ func (f *Feature) handleTakeover(ctx context.Context, _ levels.NodeID, request t
 		switch target := request.Units[unit]; {
 		case broken[unit] != "":
 			list = append(list, levels.NewProblem(levels.ProblemUnitUnstartable, unit+" cannot be started there: "+broken[unit]).WithUnit(unit))
+		case !isMember && strings.HasPrefix(unit, names.UnitPrefix) && names.JoinCommand(unit) != "":
+			list = append(list, problems.Of(advice.SuccessorNotJoined, unit, names.JoinCommand(unit)).WithUnit(unit))
 		case !isMember && target.Plain:
 			list = append(list, problems.Of(advice.SuccessorLacksUnit, unit, shell.Quote(unit), target.Group).WithUnit(unit))
 		case !isMember:

@@ -9,12 +9,15 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/clusterview"
+	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/roster"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -213,6 +216,20 @@ func fittingReplicas(reports map[string][]levels.ReplicaReport) replicasRequest 
 	}
 
 	return replicasRequest{Reports: short}
+}
+
+// hold lets another standby go first while a service objects to this one. A pair has no other, and weighs its faults against the master's.
+func (p *replicaPart) hold() (hold mastership.Hold) {
+	self := p.Self()
+	isObjection := func(r levels.ReplicaReport) bool { return r.Node == self && r.HasLastingObstacle() }
+	for source, reports := range p.reports {
+		if source.Node == self && p.View.Role != levels.RoleMaster && slices.ContainsFunc(reports, isObjection) &&
+			len(lists.Filter(p.Config().Nodes, func(node config.Node) bool { return node.Eligible })) > 2 {
+			hold.Blocks = mastership.Precede
+		}
+	}
+
+	return hold
 }
 
 // isCatchingUp reports whether a service whose set lacks the node has a copy there that is to join it.

@@ -5,33 +5,34 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
-	agentconfig "github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc-drbd/mirror"
-	"github.com/cssc-ha/cssc/internal/base/atomicfile"
-	"github.com/cssc-ha/cssc/internal/base/names"
-	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 )
 
 // withDisk is withSession for a command whose first argument is a disk that is set up.
 func withDisk(work func(ctx context.Context, s *session, c *config, r *resource) error) func(*cobra.Command, []string) error {
 	return withSession(func(ctx context.Context, s *session, args []string) error {
-		c, err := loadConfig(args[0])
-		if err != nil {
-			return err
-		}
-		r, err := loadResource(ctx, c.Name)
+		c, r, err := loadDisk(ctx, args[0])
 		if err != nil {
 			return err
 		}
 
-		return work(ctx, s, &c, r)
+		return work(ctx, s, c, r)
 	})
+}
+
+func loadDisk(ctx context.Context, name string) (*config, *resource, error) {
+	c, err := loadConfig(name)
+	if err != nil {
+		return nil, nil, err
+	}
+	r, err := loadResource(ctx, c.Name)
+
+	return &c, r, err
 }
 
 func replaceCommand() *cobra.Command {
@@ -109,42 +110,6 @@ func growCommand() *cobra.Command {
 				return fmt.Errorf("%s already fills the smaller device, with %d MiB; enlarge the devices of both nodes", c.Name, size>>20)
 			}
 			s.say("%s has grown to %d MiB.", c.Name, size>>20)
-
-			return err
-		}),
-	}
-}
-
-func removeCommand() *cobra.Command {
-	return &cobra.Command{
-		Use: "remove NAME", Short: "Take the disk out of the cluster and keep its data; first on the standby", Args: cobra.ExactArgs(1),
-		RunE: withDisk(func(ctx context.Context, s *session, c *config, r *resource) error {
-			if s.isMaster() {
-				if err := s.checkFirst(ctx, c); err != nil {
-					return fmt.Errorf("%s is still in sync; remove the disk there first: %w", c.Peer, err)
-				}
-			}
-			cluster, err := activeconfig.LoadMerged(names.RunDir, names.ConfigDir)
-			if err == nil && slices.ContainsFunc(cluster.Services, func(s agentconfig.Service) bool { return s.Unit == c.mountUnit() }) {
-				err = execute(ctx, c.serviceCommand("remove", "--yes")) // the master's link keeps it mounted
-			}
-			if err != nil {
-				return err
-			}
-			err = execute(ctx, systemctl("stop", c.mountUnit()), systemctl("stop", c.Name.unit()), drbdsetup("down", c.Name.String()),
-				systemctl("disable", "--no-reload", c.mountUnit(), c.Name.unit()))
-			if err != nil {
-				return err
-			}
-			_ = protect(c.Mount, false) // it fails where the flag could not be set
-			err = errors.Join(atomicfile.Remove(c.mountUnitPath()), atomicfile.Remove(c.Name.dropInPath()), atomicfile.Remove(c.Name.configPath()),
-				s.client.Reload(ctx))
-			if err == nil && s.isMaster() {
-				err = s.client.DeleteInSync(ctx, c.Name.component(), s.status.Term)
-			}
-			if err == nil {
-				s.say("%s and %s are kept.", r.device, r.path())
-			}
 
 			return err
 		}),

@@ -64,7 +64,7 @@ func (s *session) say(format string, args ...any) {
 	replicated.Say(s.command, s.group.Advise(format), args...)
 }
 
-func (s *session) isMaster() bool { return s.status.Master == s.status.Node }
+func (s *session) isMaster() bool { return s.client != nil && s.status.Master == s.status.Node }
 
 func (s *session) requireMaster() error {
 	if s.isMaster() && s.status.MasterReady {

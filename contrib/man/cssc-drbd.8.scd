@@ -74,7 +74,8 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 
 *remove*
 	Takes the disk out of the cluster, and keeps the device and DRBD's configuration. First remove the services that use it. Run it on
-	the standby, and then on the master, where it unmounts the file system and deletes the in-sync set. Before you use the resource without
+	the standby, and then on the master, where it unmounts the file system, deletes the in-sync set, and prints how to mount the device
+	without DRBD. It also works on a removed node, once its agent is stopped. Before you use the resource without
 	the cluster, delete *fencing* and *fence-peer* from its file, or its writes wait for ever when the link is lost.
 
 *serve*

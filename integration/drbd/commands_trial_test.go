@@ -95,6 +95,7 @@ func TestTrialDRBDExistingData(t *testing.T) {
 	keepFileSystem(t, c)
 	removeDisk(t, c)
 	adoptResource(t, c)
+	endCluster(t, c)
 }
 
 const (
@@ -135,7 +136,17 @@ func removeDisk(t *testing.T, c *drbd.Cluster) {
 	refuse(t, first, "cssc-drbd remove data", "still in sync")
 	second.Run(t, "cssc-drbd remove data")
 	first.Await(t, "grep cs:WFConnection.*r--- /proc/drbd")
+	first.Await(t, "cssc status | grep 'new machine, run there: cssc-drbd join'")
 	first.Run(t, isKept+"; cssc-drbd remove data")
+}
+
+// endCluster takes the disk from a standby without an agent, and from the master, which then mounts it as it is told.
+func endCluster(t *testing.T, c *drbd.Cluster) {
+	master := c.AwaitRoles("before the end")
+	standby := c.Other(master)
+	standby.Run(t, "systemctl stop cssc-agent; cssc-drbd remove data >/tmp/said; ! grep wipefs /tmp/said; touch "+drbd.Mount+"/free")
+	master.Await(t, "cssc-drbd remove data >/tmp/said")
+	master.Run(t, "sh -ec \"$(grep -o 'wipefs .*' /tmp/said)\"; "+isKept)
 }
 
 func adoptResource(t *testing.T, c *drbd.Cluster) {

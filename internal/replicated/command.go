@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/release"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -48,6 +50,16 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, stdout, st
 // Say prints a line. A failed write cannot be reported.
 func Say(command *cobra.Command, format string, args ...any) {
 	_, _ = fmt.Fprintf(command.OutOrStdout(), format+"\n", args...)
+}
+
+// WithStatusIfAny is WithStatus for a command that also works on a removed node, whose agent is stopped. The work then gets no client, and
+// an empty status.
+func WithStatusIfAny(ctx context.Context, group Group, work func(*dbusapi.Client, *levels.Status) error) error {
+	if exec.CommandContext(ctx, "systemctl", "is-active", "--quiet", names.AgentUnit).Run() != nil {
+		return work(nil, &levels.Status{})
+	}
+
+	return WithStatus(ctx, group, "see: systemctl status cssc-agent", work)
 }
 
 // WithStatus runs the work of a command that needs the agent. advice ends the error if that does not answer.

@@ -208,6 +208,7 @@ func TestTrialGalera(t *testing.T) {
 			mariadb -e 'create table shop.old (item text) engine MyISAM' 2>&1 | grep 'ERROR.*Galera'`)
 		s.stores = []dataStore{mariaDBStore()}
 		s.writeAndRead("first")
+		s.blockDonor()
 		s.cutMaster()
 
 		s.shutDown("--force")
@@ -225,6 +226,18 @@ func TestTrialGalera(t *testing.T) {
 		s.writeAndRead("after-blackout")
 		s.awaitHealth()
 	})
+}
+
+// blockDonor lets the master's server do what the donor of a full copy does, until a client has written through the address.
+func (s *databaseSite) blockDonor() {
+	s.t.Helper()
+	donor := s.master()
+	harness.Shell(s.t, donor, `systemd-run --unit donor mariadb -e 'flush tables with read lock; do sleep(600)'`)
+	s.await(donor, `mariadb -e 'show status like "wsrep_local_state_comment"' | grep Donor`)
+	s.await(donor, "! ip address | grep -F "+harness.SharedAddress)
+	s.writeAndRead("beside-the-donor")
+	harness.Shell(s.t, donor, "systemctl stop donor")
+	s.awaitHealth()
 }
 
 // highestGaleraNode compares the positions as the page's reader does, when each server has given up or waits for the others.
@@ -265,6 +278,7 @@ func TestTrialSentinel(t *testing.T) {
 		s.stores, s.items = []dataStore{redisStore(n1.ReadFile(t, "/etc/redis.pass"), 1)}, []string{"before-setup"}
 		s.awaitSentinels()
 		s.writeAndRead("first")
+		s.loseSuccessors()
 
 		s.master().Signal(t, "redis-server", "KILL")
 		s.writeAndRead("after-crash")
@@ -283,6 +297,28 @@ func TestTrialSentinel(t *testing.T) {
 		s.writeAndRead("after-shutdown")
 		s.awaitSentinels()
 	})
+}
+
+// loseSuccessors requires that the status names a missing replica or Sentinel, and a master that refuses writes.
+func (s *databaseSite) loseSuccessors() {
+	s.t.Helper()
+	master := s.master()
+	others := slices.DeleteFunc(s.running(), func(node *lab.Node) bool { return node == master })
+	for _, step := range []struct {
+		node        *lab.Node
+		unit, fault string
+	}{
+		{others[0], "redis-sentinel", others[0].Name + ".*check sentinel fails"},
+		{others[0], "redis-server", others[0].Name + ".*check redis fails"},
+		{others[1], "redis-server", master.Name + ".*check redis-master fails"},
+	} {
+		harness.Shell(s.t, step.node, "systemctl stop "+step.unit)
+		s.await(master, "! cssc status --check >/run/status && grep '^attention.*"+step.fault+"' /run/status")
+	}
+	for _, node := range others {
+		harness.Shell(s.t, node, "systemctl start redis-server redis-sentinel")
+	}
+	s.awaitSentinels()
 }
 
 // awaitSentinels waits until a failover is possible: the master has both replicas, and each Sentinel knows all servers.

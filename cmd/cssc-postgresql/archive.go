@@ -202,13 +202,18 @@ type spooler struct {
 	failure atomic.Pointer[string]
 }
 
-// describe adds the state of the spool to the row of this node.
-func (s *spooler) describe(row *replica.Row) {
+// describe adds the state of the spool to the row of this node. If the primary cannot archive either, the status fails for that, and the
+// failure here is no reason to refuse a switchover.
+func (s *spooler) describe(row *replica.Row, isArchiveDown bool) {
 	if count := s.waiting.Load(); count > 0 {
 		row.State += fmt.Sprintf("; log files to archive: %d", count)
 	}
-	if failure := s.failure.Load(); failure != nil && row.Obstacle == "" {
-		row.Obstacle = *failure
+	switch failure := s.failure.Load(); {
+	case failure == nil:
+	case isArchiveDown:
+		row.State = joinNotes(row.State, *failure)
+	default:
+		row.Obstacle = cmp.Or(row.Obstacle, *failure)
 	}
 }
 
@@ -223,7 +228,10 @@ func (s *spooler) run(ctx context.Context) {
 
 			continue
 		}
-		if err := s.archive(ctx, files[0].Name()); err == nil {
+		stall := time.AfterFunc(archiveStallTime, func() { s.failure.Store(new("archive_command makes no progress with " + files[0].Name())) })
+		err := s.archive(ctx, files[0].Name())
+		stall.Stop()
+		if err == nil {
 			s.failure.Store(nil)
 			delay = 0
 		} else if ctx.Err() == nil {
@@ -235,12 +243,11 @@ func (s *spooler) run(ctx context.Context) {
 }
 
 func (s *spooler) link() (string, error) {
-	relink := func(path string) error { return errors.Join(os.RemoveAll(path), os.Symlink(s.spoolDirectory(), path)) }
-	if s.owner.do(func() error { return relink(s.path(innerLink)) }) == nil {
+	if s.owner.do(func() error { return relinkFile(s.spoolDirectory(), s.path(innerLink)) }) == nil {
 		return innerLink, nil
 	}
 
-	return outerLink, relink(outerLink)
+	return outerLink, relinkFile(s.spoolDirectory(), outerLink)
 }
 
 // linkIntoLog shows a file in pg_wal, where a command without %p looks for it. The server never recycles a link.

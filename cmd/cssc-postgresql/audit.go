@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 const (
@@ -28,7 +29,21 @@ const (
 
 	// A session in a template would make CREATE DATABASE wait.
 	databasesQuery = `select datname from pg_database where datallowconn and not datistemplate order by 1`
-	unloggedQuery  = `select from pg_class where relpersistence = 'u' and relkind = 'r' limit 1`
+	// findingsQuery returns an empty text if the database has unlogged tables, and one for each thing that this machine lacks for it. A
+	// library without a directory may be anywhere in dynamic_library_path.
+	findingsQuery = `(select '' from pg_class where relpersistence = 'u' and relkind = 'r' limit 1)
+union select format('the library %s is missing (install its package)', file)
+  from (select distinct probin from pg_proc) p, pg_config c, replace(probin, '$libdir', setting) given,
+    concat(case when given not like '%/%' then setting || '/' end, given) file
+  where c.name = 'PKGLIBDIR' and (probin like '%/%' or current_setting('dynamic_library_path') = '$libdir' and probin is not null) and
+    (pg_stat_file(file, true)).size is null and (pg_stat_file(file || '.so', true)).size is null
+union select format('indexes of %I need version %s of the collation %s, but this machine has %s (install the same C library and ICU)',
+    current_database(), wanted, name, actual)
+  from (select datcollate, datcollversion, pg_database_collation_actual_version(oid) from pg_database where datname = current_database()
+    union select collname::text, collversion, pg_collation_actual_version(oid) from pg_collation
+      where oid in (select unnest(indcollation::oid[]) from pg_index) and collversion is not null) c(name, wanted, actual)
+  where wanted <> actual
+order by 1`
 )
 
 // auditor makes the checks that take too long for a sample. Nothing waits for it.
@@ -53,6 +68,9 @@ type audit struct {
 	unlogged string
 	// outdated is the process of a server whose program was replaced, if the new one would start.
 	outdated int
+	// defects are those of profile.Profile. They count only if hasRun is set.
+	defects []string
+	hasRun  bool
 }
 
 func newAuditor(i *installation) *auditor {
@@ -109,6 +127,8 @@ func (a *auditor) audit(ctx context.Context) audit {
 		a.log.WarnContext(ctx, "cannot tell whether the server would start again", "error", err)
 		found.obstacle = cmp.Or(a.noStart, found.obstacle, a.result.Load().obstacle)
 		found.unlogged = a.result.Load().unlogged
+		found.defects = a.result.Load().defects
+		found.hasRun = true
 
 		return found
 	}
@@ -120,7 +140,9 @@ func (a *auditor) audit(ctx context.Context) audit {
 	for _, name := range a.visitDatabases(ctx) {
 		found.obstacle = cmp.Or(found.obstacle, a.databases[name].obstacle)
 		found.unlogged = cmp.Or(found.unlogged, a.databases[name].unlogged)
+		found.defects = lists.Union(found.defects, a.databases[name].defects)
 	}
+	found.hasRun = true
 
 	return found
 }
@@ -134,13 +156,14 @@ func (a *auditor) visitDatabases(ctx context.Context) []string {
 	for range min(len(names), databasesPerAudit) {
 		a.next = (a.next + 1) % len(names)
 		name := names[a.next]
-		unlogged, err := a.askDatabase(ctx, name, unloggedQuery)
+		rows, err := a.askDatabase(ctx, name, findingsQuery)
+		findings := slices.Concat(rows...)
 		refusal, isRefusal := errors.AsType[*pgconn.PgError](err)
 		switch {
-		case err == nil && len(unlogged) > 0:
-			a.databases[name] = audit{unlogged: name}
+		case err == nil && slices.Contains(findings, ""):
+			a.databases[name] = audit{unlogged: name, defects: findings[1:]}
 		case err == nil:
-			delete(a.databases, name)
+			a.databases[name] = audit{defects: findings}
 		case isRefusal && isDefect(refusal.Code):
 			cause := strings.TrimSpace(refusal.Message + ". " + refusal.Detail)
 			a.databases[name] = audit{obstacle: "the database " + name + " admits no session: " + cause}

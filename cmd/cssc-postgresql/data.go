@@ -14,8 +14,6 @@ import (
 	"strings"
 	"sync"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 )
 
@@ -137,16 +135,6 @@ func (i *installation) hasData() (bool, error) {
 	return true, nil
 }
 
-const megabyte = 1 << 20
-
-// freeSpace returns the bytes that the server can still write in a directory. Some file systems state no size.
-func freeSpace(directory string) (free uint64, isKnown bool) {
-	var disk unix.Statfs_t
-	err := unix.Statfs(directory, &disk)
-
-	return disk.Bavail * uint64(disk.Bsize), err == nil && disk.Blocks != 0
-}
-
 func (i *installation) inspect(ctx context.Context) (replica.Data, error) {
 	r, err := loadRecord()
 	data := replica.Data{State: replica.DataMissing, Origin: r.Origin, Voter: r.Voter, KeepReason: r.KeepReason}
@@ -184,6 +172,9 @@ func (i *installation) inspect(ctx context.Context) (replica.Data, error) {
 		data.State = replica.DataForeign
 	case i.isOtherCopy(&r), isStandby && lost != "":
 		i.describeRemains(ctx, &r, &data)
+		if hasLabel, _ := exists(i.path("backup_label")); hasLabel && isStandby && lost == "" { // else they are copied
+			data.Backup = c.position()
+		}
 
 		return data, nil
 	case isStandby:
@@ -200,6 +191,29 @@ func (i *installation) inspect(ctx context.Context) (replica.Data, error) {
 		r.Origin = data.Origin
 		r.WALDirectory = target
 	})
+}
+
+// endOfLog returns the end of the last whole record of a primary that was killed, or 0. It reads only the log near a position that the
+// server had reached.
+func (i *installation) endOfLog(ctx context.Context, checkpoint replica.Position, reached replica.LSN) replica.LSN {
+	const margin = 16 * megabyte
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	start := max(checkpoint.LSN, reached-min(reached, margin))
+	text, _ := i.dumpLog(ctx, replica.Position{Timeline: checkpoint.Timeline, LSN: start}, "--stats").Output() // the end is an error
+	var first, end string
+	if _, err := fmt.Sscanf(string(text), "WAL statistics between %s and %s", &first, &end); err != nil {
+		return 0
+	}
+
+	return parseLSN(end)
+}
+
+func (i *installation) dumpLog(ctx context.Context, from replica.Position, args ...string) *exec.Cmd {
+	const halfBits = 32
+
+	return i.tool(ctx, "pg_waldump", append(args, "--path", i.path("pg_wal"), fmt.Sprint("--timeline=", from.Timeline),
+		fmt.Sprintf("--start=%X/%X", from.LSN>>halfBits, uint32(from.LSN)))...)
 }
 
 // isOtherCopy reports whether the data are not those of the last rewind or copy, as after a late mount.

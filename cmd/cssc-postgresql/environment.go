@@ -116,10 +116,12 @@ func environmentSection(variables []string, files [][2]any) string {
 func writeDropIns(name, text string) error {
 	text = "# Written by cssc-postgresql(8).\n" + strings.ReplaceAll(text, "%", "%%")
 	for _, unit := range []string{mainUnit, spareUnit} {
-		if err := replaceFile("/etc/systemd/system/"+unit+".d/"+name, []byte(text), publicMode, true); err != nil {
+		if err := replaceFile(dropInPath(unit, name), []byte(text), publicMode, true); err != nil {
 			return err
 		}
 	}
 
 	return nil
 }
+
+func dropInPath(unit, name string) string { return "/etc/systemd/system/" + unit + ".d/" + name }

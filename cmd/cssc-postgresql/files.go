@@ -139,3 +139,8 @@ func mayExist(path string) bool {
 
 	return isThere || err != nil
 }
+
+// relinkFile replaces a path by a symbolic link.
+func relinkFile(target, path string) error {
+	return errors.Join(os.RemoveAll(path), os.Symlink(target, path))
+}

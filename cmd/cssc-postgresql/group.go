@@ -35,7 +35,7 @@ func checkUnits(ctx context.Context, group replicated.Group) error {
 func redirectUnits(group replicated.Group) error {
 	wantedBy := map[string]string{mainUnit: group.Target("master-0") + " " + group.Target("vice-0"), spareUnit: group.Target("spare")}
 	for unit, targets := range wantedBy {
-		path := "/etc/systemd/system/" + unit + ".d/50-group.conf"
+		path := dropInPath(unit, "50-group.conf")
 		if group != "" {
 			text := "# Written by cssc-postgresql(8).\n[Install]\nWantedBy=\n" + "WantedBy=" + targets + "\n"
 			if err := replaceFile(path, []byte(text), publicMode, true); err != nil {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/pbkdf2"
@@ -19,6 +18,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
@@ -38,7 +38,8 @@ const (
   exists (select from pg_stat_get_activity(null) where wait_event = 'ArchiveCommand'),
   exists (select from pg_stat_get_activity(null) where backend_type = 'startup' and wait_event = 'RecoveryWalStream'),
   exists (select from pg_stat_get_activity(null) where wait_event_type in ('IO', 'LWLock')),
-  current_setting('synchronous_standby_names') = '' and exists (select from pg_stat_get_activity(null) where wait_event = 'SyncRep')`
+  current_setting('synchronous_standby_names') = '' and exists (select from pg_stat_get_activity(null) where wait_event = 'SyncRep'),
+  exists (select from pg_stat_get_activity(null) where wait_event = 'RestoreCommand')`
 	endReadersStatement = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and xact_start is not null and pid <> pg_backend_pid()`
 	// A standby on an abandoned timeline reports positions that it did not get from this primary, hence the limit.
@@ -199,7 +200,7 @@ func (s *server) observe(ctx context.Context, writes bool) (replica.Sample, erro
 		return sample, errNoData
 	}
 	if err == nil {
-		sample.Fault, err = s.checkStorage(sample.IsPrimary)
+		err = s.checkStorage(&sample)
 	}
 
 	return sample, err
@@ -216,28 +217,13 @@ func (s *server) explain(err error, result *replica.Finished) {
 	}
 }
 
-// checkStorage describes a fault that the server itself tolerates. A primary keeps running with it, because it may be the only member.
-func (s *server) checkStorage(isPrimary bool) (fault string, err error) {
-	before := s.lostAtLastSample
-	s.lostAtLastSample, _ = s.lostTablespace() // the next sample repeats the record
-	switch free, isKnown := freeSpace(s.DataDirectory); {
-	case before != "" && before == s.lostAtLastSample && isPrimary: // DROP TABLESPACE empties it for a moment
-		return "the tablespace " + before + " has lost its files; mount or drop it", nil
-	case before != "" && before == s.lostAtLastSample:
-		return "", fmt.Errorf("%w: those of the tablespace %s", errNoData, before)
-	case isKnown && free < megabyte:
-		return "the file system of the data directory is full; make room there", nil
-	default:
-		return "", nil
-	}
-}
-
 func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error) {
-	const columns, pageSize = 10, 8192
+	const columns, pageSize = 11, 8192
 	var sample replica.Sample
 	if s.readFileTimes() != s.fileTimes { // the login may depend on it
 		s.auditor.repeat()
 		s.refreshUserFiles(ctx)
+		async.Wake(s.comparer.changed)
 		_ = s.loadRestoreCommand(ctx) // the last valid one stays, and the audit reports the error
 	}
 	if err := s.connect(ctx); err != nil {
@@ -254,6 +240,7 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 	sample = replica.Sample{IsPrimary: row[0] == "f", Position: parseLSN(row[1]), IsStreaming: row[3] == "t", Note: s.risks.note}
 	sample.UnreadFor = s.testReads(ctx)
 	sample.IsOutdated = s.auditor.result.Load().outdated == s.process.Pid
+	s.noteRole(&sample)
 	if !sample.IsPrimary {
 		sample.NeedsRestart = row[4] == "paused" && s.needsHigherLimits(ctx)
 		sample.IsBlocked = row[5] == "t"
@@ -263,7 +250,9 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 		if row[7] == "t" && sample.Received%pageSize == 0 {
 			sample.Visible = max(sample.Position, sample.Received)
 		}
-		sample.Note = cmp.Or(s.differences, sample.Note)
+		if row[10] == "t" {
+			sample.Note = joinNotes("the replay waits for restore_command", sample.Note)
+		}
 		sample.Obstacle, err = s.unreadySlot(ctx)
 
 		return sample, err
@@ -283,6 +272,17 @@ func (s *server) sample(ctx context.Context, writes bool) (replica.Sample, error
 	}
 
 	return sample, err
+}
+
+// noteRole tells the comparer what a sample has shown.
+func (s *server) noteRole(sample *replica.Sample) {
+	role := serverRole{isPrimary: sample.IsPrimary, isArchiveDown: s.risks.isArchiveDown}
+	if sample.IsStreaming {
+		role.upstream = s.upstream
+	}
+	if before := s.comparer.role.Swap(&role); before == nil || *before != role {
+		async.Wake(s.comparer.changed)
+	}
 }
 
 func (s *server) standbys(ctx context.Context) (map[string]replica.Standby, error) {

@@ -125,6 +125,9 @@ func (s *server) stop(ctx context.Context, members []string) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	go s.terminate(ctx, s.process.Pid, senders)
+	if len(members) > 0 {
+		go s.endArchiving(ctx)
+	}
 	defer s.progress.text.Store(nil)
 	s.disconnect()
 	unsent := sync.OnceValue(s.readBacklog)
@@ -204,6 +207,30 @@ func (i *installation) terminate(ctx context.Context, postmaster int, rows [][]s
 			}
 		}
 	}
+}
+
+// endArchiving kills an archive_command that holds up the shutdown, and so the successor. Its file is archived later.
+func (i *installation) endArchiving(ctx context.Context) {
+	const limit = 10 * time.Second
+	for async.Sleep(ctx, consumerTimeout/10) {
+		for _, pid := range processesIn(i.cgroup) {
+			if strings.Contains(commandLine(process.Inspect(pid).Parent), ": archiver") && ageOf(pid) >= limit {
+				_ = syscall.Kill(pid, syscall.SIGKILL) // it may have ended
+			}
+		}
+	}
+}
+
+// ageOf is 0 for a process that has ended.
+func ageOf(pid int) time.Duration {
+	proc, _ := procfs.NewProc(pid)
+	stat, err := proc.Stat()
+	if err != nil {
+		return 0
+	}
+	started, _ := stat.StartTime() // it fails only without /proc
+
+	return time.Since(time.Unix(int64(started), 0))
 }
 
 // sweep kills all other processes of the unit, and returns when they have ended or left it. Backends outlive a killed postmaster, and

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -106,17 +107,24 @@ func (s *server) probe(ctx context.Context, node string) (replica.Source, error)
 	if err := cmp.Or(s.readSource(ctx, node, &source), s.includeSwitch(ctx, node, &source)); err != nil {
 		return source, fmt.Errorf("ask the primary on %s: %w", node, err)
 	}
-	if isStreaming || s.waits != nil && s.runningServer() != 0 { // under a lock, each further question would keep one of max_wal_senders
+	if isStreaming {
+		_ = s.forgetMissedLog() // the next probe repeats it
+
+		return source, nil
+	}
+	if s.waits != nil && s.runningServer() != 0 { // under a lock, each further question would keep one of max_wal_senders
 		return source, nil
 	}
 	if source.Local.Timeline == 0 {
-		source.Obstacle = cmp.Or(s.missingTablespace(ctx, node), s.rewindObstacle(ctx))
+		source.Obstacle = cmp.Or(s.missingTablespace(ctx, node), s.lackOfSpace(), s.rewindObstacle(ctx))
 	}
-	rows, _ := s.askRemote(ctx, node, segmentsQuery) // Oldest stays unknown
-	var name string
-	if name, source.Oldest = oldestSegment(rows, source.Position.LSN); name == "" {
+	rows, _ := s.askRemote(ctx, node, segmentsQuery) // the next probe asks again
+	name, _ := oldestSegment(rows, source.Position.LSN)
+	if name == "" {
 		return source, nil
 	}
+	missed, _ := os.ReadFile(missedPath) // there is none before the first start
+	source.IsLogLost = isLogLost(string(missed), name)
 
 	return source, s.limitRestore(name)
 }
@@ -237,9 +245,6 @@ func (s *server) readSource(ctx context.Context, node string, source *replica.So
 	defer closeConnection(connection)
 	if err = s.readIdentity(ctx, connection, source); err != nil {
 		return err
-	}
-	if source.Local.Timeline != 0 {
-		s.differences = s.compareSettings(ctx, connection)
 	}
 	var row []string
 	if source.Position.Timeline > 1 {

@@ -213,6 +213,15 @@ func (s *server) copyData(ctx context.Context, task *replica.Action) error {
 	return nil
 }
 
+// acceptBackup asks the master, because a member of the set could be promoted with those old data.
+func (s *server) acceptBackup(ctx context.Context, task *replica.Action) error {
+	if isMember, err := s.agent.IsInSync(ctx); isMember || err != nil {
+		return errors.Join(errors.New("a restored standby must first leave the in-sync set"), err)
+	}
+
+	return s.completeRepair(task)
+}
+
 func (s *server) completeRepair(task *replica.Action) error {
 	if err := s.makeStandby(); err != nil {
 		return err

@@ -2,12 +2,16 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
+	"time"
+
+	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 )
 
 // A standby prefers a file of the archive to its own, and replaces that. But a copy of the database that somebody has started with the same
@@ -20,6 +24,13 @@ const (
 	restoreOnlyLog    = "restore_command=case %f in *.history) exit 1 ;; esac; set -- %f %p %r; . " + restoreScriptPath
 	// allSegments is above every name.
 	allSegments = "G"
+
+	// missedPath has a line for each file that the archive has failed to give since its last success.
+	missedPath = runDirectory + "/missed"
+	// missesOfLostFile is how often the server asks for one file in vain before it counts as lost. That takes 5 s by default.
+	missesOfLostFile = 10
+	// archiveTimeout is how long a new primary waits for an answer of the archive.
+	archiveTimeout = 5 * time.Second
 )
 
 // restoreRule says which log files the server may restore, and how.
@@ -31,13 +42,28 @@ type restoreRule struct {
 
 // script replaces the placeholders as the server does, also between quotes. A fourth argument lifts the limit.
 func (r restoreRule) script() string {
-	if r.command == "" {
-		return "exit 1\n"
-	}
-	command := strings.NewReplacer("'", `'\''`, "%f", `'"$1"'`, "%p", `'"$2"'`, "%r", `'"$3"'`, "%%", "%").Replace(r.command)
+	command := strings.NewReplacer("'", `'\''`, "%f", `'"$1"'`, "%p", `'"$2"'`, "%r", `'"$3"'`, "%%", "%").Replace(cmp.Or(r.command, "exit 1"))
 
-	return `test $# = 4 || test "${1#????????}" \< '` + r.limit + "' || exit 1\neval '" + command + "'\n"
+	return `test $# = 4 || test "${1#????????}" \< '` + r.limit + "' || exit 1\n" +
+		"(eval '" + command + `') || { status=$?; echo "$1" >>` + missedPath + "; exit $status; }\n" +
+		"true >" + missedPath + " || true\n"
 }
+
+// isLogLost reports whether the server keeps asking the archive in vain for a file below the oldest one of the primary. It asks again only
+// after it has also looked in its own log. A replay that merely stands still may wait for anything.
+func isLogLost(missed, oldest string) bool {
+	counts := map[string]int{}
+	for name := range strings.FieldsSeq(missed) {
+		counts[name]++
+		if counts[name] >= missesOfLostFile && isSegment(name) && name[timelineDigits:] < oldest {
+			return true
+		}
+	}
+
+	return false
+}
+
+func (i *installation) forgetMissedLog() error { return i.writeSecret(missedPath, "") }
 
 // loadRestoreCommand updates the script. It returns errInvalidSettings if the user's files have an error.
 func (s *server) loadRestoreCommand(ctx context.Context) error {
@@ -66,11 +92,17 @@ func (s *server) setRestoreRule(rule restoreRule) error {
 	return err
 }
 
-// fetchArchived takes a failure of restore_command for a missing file, as the server does.
+// fetchArchived takes a failure of restore_command for a missing file, as the server does. So it does with an archive that is silent,
+// which it then leaves alone for the rest of that promotion: no change of master may depend on it.
 func (s *server) fetchArchived(ctx context.Context, name string) (content []byte, exists bool, _ error) {
+	if time.Since(s.archiveSilentAt) < archiveTimeout {
+		return nil, false, nil
+	}
+	limited, cancel := context.WithTimeout(ctx, archiveTimeout)
+	defer cancel()
 	const target, noRestartPoint = "pg_wal/cssc_fetched", "000000000000000000000000"
 	remove := func() error { return s.owner.do(func() error { return os.Remove(s.path(target)) }) }
-	command := s.owner.command(ctx, "/bin/sh", restoreScriptPath, name, target, noRestartPoint, "unlimited")
+	command := s.owner.command(limited, "/bin/sh", restoreScriptPath, name, target, noRestartPoint, "unlimited")
 	command.Dir = s.DataDirectory
 	command.Stdout = os.Stdout
 	command.Stderr = os.Stderr
@@ -78,14 +110,24 @@ func (s *server) fetchArchived(ctx context.Context, name string) (content []byte
 		return nil, false, err
 	}
 	_ = remove() // an interrupted attempt may have left it
-	failure := command.Run()
-	content = s.readFile(target)
-	failure = errors.Join(failure, remove())
-	if ctx.Err() == nil {
-		return content, failure == nil, nil
-	}
+	ended := make(chan error, 1)
+	go func() { ended <- command.Run() }() // one that waits for a lost server may outlast its kill
+	select {
+	case failure := <-ended:
+		if limited.Err() == nil {
+			content = s.readFile(target)
 
-	return nil, false, fmt.Errorf("restore_command for %s: %w", name, ctx.Err())
+			return content, errors.Join(failure, remove()) == nil, nil
+		}
+	case <-limited.Done():
+	}
+	if ctx.Err() != nil {
+		return nil, false, fmt.Errorf("restore_command for %s: %w", name, ctx.Err())
+	}
+	s.archiveSilentAt = time.Now()
+	s.log.WarnContext(ctx, "the archive does not answer; continue without it", "file", name)
+
+	return nil, false, nil
 }
 
 // archiveContinuesLog reports whether the archive's version of the standby's last file begins with all that the standby has of it.
@@ -98,8 +140,7 @@ func (s *server) archiveContinuesLog(ctx context.Context) bool {
 	if local.Timeline == 0 || size == 0 || s.restore.command == "" {
 		return false
 	}
-	nextRecord := s.tool(ctx, "pg_waldump", "--quiet", "--limit=1", "--path", s.path("pg_wal"), fmt.Sprint("--timeline=", local.Timeline),
-		fmt.Sprintf("--start=%X/%X", end>>halfBits, uint32(end)))
+	nextRecord := s.dumpLog(ctx, replica.Position{Timeline: local.Timeline, LSN: replica.LSN(end)}, "--quiet", "--limit=1")
 	if nextRecord.Run() == nil { // after a start, the replay has yet to find the end
 		return false
 	}

@@ -7,8 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgconn"
-
+	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/profile"
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -32,9 +31,10 @@ const (
   (select string_agg(distinct application_name, ', ') from pg_stat_replication where state = 'streaming' and usename <> 'cssc' and
     not exists (select from pg_replication_slots where active_pid = pid and not temporary)),
   (select string_agg(distinct host(client_addr), ', ') from pg_stat_replication join pg_stat_ssl using (pid) join pg_stat_gssapi using (pid)
-    where usename = 'cssc' and not ssl and not encrypted)`
-	// protectedLevels are the values of synchronous_commit with which a commit waits until the standbys have flushed it.
-	protectedLevels = "on,true,yes,1,remote_apply"
+    where usename = 'cssc' and not ssl and not encrypted),
+  (select min(name) from pg_ls_dir('pg_wal/archive_status', true, false) name where name like '%%.ready')`
+	// archiveStallTime is how long the archiver may take for one file.
+	archiveStallTime = 30 * time.Second
 )
 
 // risks is what the settings of a running server mean for its data.
@@ -42,24 +42,24 @@ type risks struct {
 	checkedAt      time.Time
 	archive        replica.Archive
 	waitsForReplay bool
+	// unarchived is the next file for the archive, and has been since unarchivedSince.
+	unarchived      string
+	unarchivedSince time.Time
+	isArchiveDown   bool
 	// ofPrimary puts the data of a primary at risk. note does not.
 	ofPrimary, note string
 	// slots stay behind when a primary changes. Their consumers, and the receivers without a slot, get commits that no standby has yet.
 	slots, receivers string
 }
 
-func isUnprotected(synchronousCommit string) bool {
-	return synchronousCommit != "" && !slices.Contains(strings.Split(protectedLevels, ","), synchronousCommit)
-}
-
 // checkRisks renews the result when that is due.
 func (s *server) checkRisks(ctx context.Context) error {
-	const columns = 11
+	const columns = 12
 	if time.Since(s.risks.checkedAt) < fileCheckInterval {
 		return nil
 	}
 	s.risks.checkedAt = time.Now()
-	row, err := queryRow(ctx, s.connection, fmt.Sprintf(risksQuery, protectedLevels), columns)
+	row, err := queryRow(ctx, s.connection, fmt.Sprintf(risksQuery, profile.ProtectedLevels), columns)
 	if err != nil {
 		return err
 	}
@@ -74,9 +74,16 @@ func (s *server) checkRisks(ctx context.Context) error {
 	unencrypted := row[10]
 	r.slots = row[8]
 	r.receivers = row[9]
+	r.unarchived = strings.TrimSuffix(row[11], ".ready")
+	r.unarchivedSince = s.risks.unarchivedSince
+	if r.unarchived != s.risks.unarchived || s.settings.HoldsArchive {
+		r.unarchivedSince = time.Now()
+	}
+	isStalled := r.archive.IsOn && r.unarchived != "" && time.Since(r.unarchivedSince) >= archiveStallTime
+	r.isArchiveDown = isStalled || failedFile != ""
 	isSynchronous := s.Mode != replica.Asynchronous
 	switch {
-	case isSynchronous && isUnprotected(commit):
+	case isSynchronous && profile.IsUnprotected(commit):
 		r.ofPrimary = "synchronous_commit is " + commit + ", so a failover can lose commits; set it to on"
 	case namesake != "":
 		r.ofPrimary = "the client " + namesake + " confirms commits in the name of a standby, so a failover can lose them; " +
@@ -86,6 +93,8 @@ func (s *server) checkRisks(ctx context.Context) error {
 			" SET (synchronous_commit = on)"
 	case failedFile != "":
 		r.ofPrimary = "the archiving of " + failedFile + " fails; see: journalctl -u 'cssc-postgresql*'"
+	case isStalled:
+		r.ofPrimary = "the archiving of " + r.unarchived + " makes no progress, and the log fills the disk; check archive_command and its target"
 	case unencrypted != "" && !allowsClearText():
 		r.ofPrimary = "it replicates to " + unencrypted + " in clear text; turn on TLS as cssc-postgresql(8) says, " +
 			`or set sslmode = "disable" in ` + configPath + " on each server"
@@ -93,7 +102,7 @@ func (s *server) checkRisks(ctx context.Context) error {
 	if pending != "" {
 		r.note = "a restart is pending for " + pending
 	}
-	if isSynchronous && slices.ContainsFunc(append(ofRoles, commit), isUnprotected) {
+	if isSynchronous && slices.ContainsFunc(append(ofRoles, commit), profile.IsUnprotected) {
 		r.note = joinNotes("synchronous_commit is below on for some sessions", r.note)
 	}
 	s.risks = r
@@ -119,22 +128,4 @@ func (s *server) primaryLosses() string {
 	}
 
 	return joinNotes(notes...)
-}
-
-// compareSettings names the settings in which this standby differs from its primary, which would show only after a failover. It omits
-// what either does not tell.
-func (s *server) compareSettings(ctx context.Context, primary *pgconn.PgConn) string {
-	var names []string
-	for _, name := range []string{"cssc.mode", "shared_preload_libraries", "wal_level", "archive_mode", "archive_command"} {
-		own, ownErr := queryRow(ctx, s.connection, "SHOW "+name, 1)
-		other, err := queryRow(ctx, primary, "SHOW "+name, 1)
-		if ownErr == nil && err == nil && own[0] != other[0] && (other[0] != "" || name != "archive_command") { // a handover holds the archive
-			names = append(names, strings.TrimPrefix(name, "cssc."))
-		}
-	}
-	if len(names) == 0 {
-		return ""
-	}
-
-	return "differs from the primary in " + strings.Join(names, ", ")
 }

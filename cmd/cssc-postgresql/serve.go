@@ -152,10 +152,12 @@ func (s *supervisor) supervise(ctx context.Context, installed *installation) {
 	s.spooler = &spooler{installation: installed}
 	s.keeper = &keeper{installation: installed}
 	s.server = &server{installation: installed, agent: s.agent, auditor: newAuditor(installed)}
+	s.server.comparer = newComparer(installed, s.agent, s.server.auditor)
 	s.server.onExit = func(exit replica.Exited) { s.send(exit) }
 	s.workers.Go(func() { s.spooler.run(ctx) })
 	s.workers.Go(func() { s.keeper.run(ctx) })
 	s.workers.Go(func() { s.server.auditor.run(ctx) })
+	s.workers.Go(func() { s.server.comparer.run(ctx) })
 	s.loop(ctx)
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyStopping)
 	if s.awaitWorkers() {
@@ -325,9 +327,13 @@ func (s *supervisor) newestReport() replicated.Report {
 		return r.forAgent(false)
 	}
 	if r.rows = slices.Clone(r.rows); len(r.rows) > 0 {
-		r.rows[0].State += s.server.progress.suffix()
-		r.rows[0].Obstacle = cmp.Or(r.rows[0].Obstacle, s.server.auditor.result.Load().obstacle)
-		s.spooler.describe(&r.rows[0])
+		own := &r.rows[0]
+		compared := s.server.comparer.result.Load()
+		own.State += s.server.progress.suffix()
+		own.Obstacle = cmp.Or(own.Obstacle, s.server.auditor.result.Load().obstacle)
+		s.spooler.describe(own, compared.isArchiveDown)
+		own.State = joinNotes(own.State, compared.note)
+		own.Obstacle = joinNotes(own.Obstacle, compared.obstacle)
 	}
 	out := r.forAgent(s.server.IsExcluded)
 	out.SetAside = s.keeper.list()
@@ -368,6 +374,7 @@ func (s *supervisor) run(ctx context.Context, task *replica.Action) replica.Fini
 		result.Failure = strings.Join(strings.Fields(err.Error()), " ")
 		result.IsBusy = isBusy(err)
 		result.IsRefused = isRefused(err)
+		result.IsTimeout = errors.Is(err, context.DeadlineExceeded)
 		result.IsBroken = errors.Is(err, errNoData)
 	}
 

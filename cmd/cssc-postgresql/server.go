@@ -29,12 +29,13 @@ const (
 	sweepInterval = 10 * time.Millisecond
 )
 
-// server performs the machine's tasks. Only the running task uses its fields, except for progress and auditor.
+// server performs the machine's tasks. Only the running task uses its fields, except for progress, auditor and comparer.
 type server struct {
 	*installation
 
-	agent   *replicated.Agent
-	auditor *auditor
+	agent    *replicated.Agent
+	auditor  *auditor
+	comparer *comparer
 	// onExit is called when all processes of a run have ended.
 	onExit func(replica.Exited)
 
@@ -61,8 +62,8 @@ type server struct {
 	isRecovering bool
 	risks        risks
 	lastRewind   rewindResult
-	// differences is the last result of compareSettings.
-	differences string
+	// archiveSilentAt is when the archive last gave no answer in time.
+	archiveSilentAt time.Time
 
 	// connection stays open, so that clients cannot use up the connections that this program needs.
 	connection *pgconn.PgConn
@@ -125,7 +126,10 @@ func (s *server) start(ctx context.Context, task *replica.Action) error {
 		return err
 	}
 	s.risks = risks{}
-	s.differences = ""
+	s.comparer.role.Store(nil)
+	if err := errors.Join(s.linkProfile(), s.forgetMissedLog()); err != nil { // a full disk must not prevent a start
+		s.log.WarnContext(ctx, "cannot prepare the comparison with the other servers", "error", err)
+	}
 	s.waits = nil
 	s.readTest = &readTest{}
 	s.hasQueuedLog = false

@@ -24,6 +24,7 @@ const (
 	// autoConfigName is the file of ALTER SYSTEM.
 	autoConfigName = "postgresql.auto.conf"
 
+	ruleMark   = " # managed by cssc-postgresql"
 	roleName   = "cssc"
 	slotPrefix = "cssc_"
 	// identityFormat begins the value of cssc.primary: term, overrides, and whether the mode is asynchronous. The adoption may follow.
@@ -167,9 +168,8 @@ func withoutSettings(text string, listed map[string]string) (rest string, remove
 // withAccessRules puts the rules for this program and the other nodes at the top of pg_hba.conf, in place of earlier ones.
 // They have no host name, for which the server would look up the name of every client.
 func (t *transport) withAccessRules(text string, hosts map[string]replicated.Host) string {
-	const mark = " # managed by cssc-postgresql"
 	var result strings.Builder
-	result.WriteString("local postgres,replication " + ownerName + " peer" + mark + "\n")
+	result.WriteString("local postgres,replication " + ownerName + " peer" + ruleMark + "\n")
 	var addresses []string
 	for _, node := range slices.Sorted(maps.Keys(hosts)) {
 		if address := hosts[node].IP.WithZone(""); address.IsValid() {
@@ -177,13 +177,14 @@ func (t *transport) withAccessRules(text string, hosts map[string]replicated.Hos
 		}
 	}
 	for _, rule := range t.accessRules(addresses) {
-		result.WriteString(rule + mark + "\n")
-	}
-	for line := range strings.Lines(text) {
-		if !strings.HasSuffix(strings.TrimSpace(line), mark) {
-			result.WriteString(line)
-		}
+		result.WriteString(rule + ruleMark + "\n")
 	}
 
-	return result.String()
+	return result.String() + withoutAccessRules(text)
+}
+
+func withoutAccessRules(text string) string {
+	isOwn := func(line string) bool { return strings.HasSuffix(strings.TrimSpace(line), ruleMark) }
+
+	return strings.Join(slices.DeleteFunc(slices.Collect(strings.Lines(text)), isOwn), "")
 }

@@ -371,12 +371,19 @@ func (i *installation) stopOtherUnits(ctx context.Context) error {
 			return err
 		}
 	}
+
+	return i.enableFormerUnit(ctx, unit, false)
+}
+
+// enableFormerUnit says whether the distribution's unit starts the server at boot.
+func (i *installation) enableFormerUnit(ctx context.Context, unit string, isOn bool) error {
 	if i.debianUnit() == "" {
-		return systemctl(ctx, "disable", unit)
+		return systemctl(ctx, map[bool]string{true: "enable", false: "disable"}[isOn], unit)
 	}
+	mode := map[bool]string{true: "auto\n", false: "disabled\n"}[isOn]
 
 	return i.owner.do(func() error {
-		return replaceFile(filepath.Join(filepath.Dir(i.ConfigFile), "start.conf"), []byte("disabled\n"), publicMode, true)
+		return replaceFile(filepath.Join(filepath.Dir(i.ConfigFile), "start.conf"), []byte(mode), publicMode, true)
 	})
 }
 

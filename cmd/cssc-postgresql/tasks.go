@@ -16,6 +16,9 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 	switch task.Kind { //nolint:exhaustive // supervisor.perform does the others in its loop
 	case replica.Inspect:
 		result.Data, err = s.inspect(ctx)
+		if task.Fork.LSN != 0 && result.Data.State == replica.DataPrimary && !result.Data.IsClean {
+			result.Data.End = s.endOfLog(ctx, result.Data.Position, task.Fork.LSN)
+		}
 	case replica.StartPrimary, replica.StartStandby:
 		err = s.start(ctx, task)
 	case replica.Stop:
@@ -48,10 +51,13 @@ func (s *server) perform(ctx context.Context, task *replica.Action, result *repl
 		result.Position, err = s.vouch(ctx)
 	case replica.TakeHistory:
 		result.WasMisled, err = s.takeHistory(task.Fork.Timeline, task.History)
+		_ = s.forgetMissedLog() // the server has asked for the files of another timeline
 	case replica.Rewind:
 		err = s.rewind(ctx, task)
 	case replica.Copy:
 		err = s.copyData(ctx, task)
+	case replica.Accept:
+		err = s.acceptBackup(ctx, task)
 	case replica.Confirm:
 		result.Position, err = s.confirm(ctx, s.agent.HostOf(task.Node))
 	case replica.Barrier:

@@ -10,6 +10,8 @@ cssc-postgresql, cssc-postgresql.service, cssc-postgresql-spare.service - run Po
 
 *cssc-postgresql* *join* [*--token* _TOKEN_] [_OPTIONS_]
 
+*cssc-postgresql* *leave*
+
 *cssc-postgresql* *adopt* [_OPTIONS_]
 
 *cssc-postgresql* *copy*
@@ -28,7 +30,7 @@ superuser _postgres_. /usr/share/doc/cssc/docs/postgresql.md describes the set-u
 
 # COMMANDS
 
-All commands need root. *init* and *join* can be repeated after an interruption.
+All commands need root. *init*, *join* and *leave* can be repeated after an interruption.
 
 *init*
 	Lets the cluster run the database of this node, which must be the master. It creates the in-sync set, stops and disables the
@@ -38,6 +40,11 @@ All commands need root. *init* and *join* can be repeated after an interruption.
 *join*
 	Runs a standby on this node, and waits until that is in sync. It changes nothing unless the primary accepts the token. A standby
 	of the same database is restarted and stays in use. Another database is moved to _DIRECTORY_.kept-_TIME_.
+
+*leave*
+	Undoes *init* or *join*, and keeps the data. Run it on each standby, and then on the master. There it deletes the in-sync set, and
+	starts the database in the distribution's unit. On any other node, also one without an agent, that unit stays disabled, because the data
+	become outdated. To start them all the same, delete standby.signal, and enable that unit; on Debian, write _auto_ to start.conf.
 
 *adopt*
 	Continues with data that you have restored or upgraded on the master, while its unit was stopped. This node becomes the only one in
@@ -149,8 +156,8 @@ A change takes effect when the unit restarts.
 The roles and the in-sync set are those of one group, which the token carries. *init* needs the master of every other group to confirm
 that it has no such set. The group cannot be removed while /etc/cssc/conf.d/cssc-postgresql.toml names it on any node.
 
-To move the database, wait until all servers are in sync, and make the primary's node the master of both groups. End the replication on
-all servers as in EXAMPLES, with *--group* for *cssc*. Then run *init --group* on that node, *join* on the others, and move the address.
+To move the database, wait until all servers are in sync, and make the primary's node the master of both groups. Run *leave* on
+all servers, that one last. Then run *init --group* on that node, *join* on the others, and move the address.
 
 # SETTINGS OF THE SERVER
 
@@ -174,6 +181,24 @@ The program keeps marked lines at the top of pg_hba.conf, which admit the role _
 postgres on the local socket. The user postgres must be able to replace that file. The role _cssc_ and slots whose names begin with cssc\_
 belong to the program. Once a second the primary writes an empty logical message with the prefix _cssc_ in the database postgres.
 
+# DIFFERENCES BETWEEN THE SERVERS
+
+Replication carries neither the configuration nor the programs. So each standby compares itself with its primary every 5 s. The status and
+the plan of a switchover name each difference, but no value, since that may be a password. These would lock clients out or endanger data:
+
+- a client that pg_hba.conf or pg_ident.conf of the primary admits, and that of the standby does not, or by another method; or one that
+  only the primary rejects;
+- a library that a database needs, and another version of a collation, as from another C library. Finding these takes up to 30 s for every
+  ten databases;
+- a weaker ssl, ssl_ca_file, listen_addresses, wal_level, archive_mode, archive_command, synchronous_commit or *mode*, and
+  default_transaction_read_only.
+
+Such a difference refuses a switchover without *--force*. *cssc status --check* fails when it has lasted for 100 s, so that a change may
+reach the nodes a minute apart. A failover prefers another standby, but otherwise goes ahead. The new primary then reports what its clients
+lack, until you add that or delete /var/lib/cssc-postgresql/primary.json.
+
+Any other setting that differs is only named, except for paths. A server of 0.7 is not compared.
+
 # FAULTS
 
 In the synchronous and strict modes, no acknowledged transaction is lost by the faults below, or by one emptied data directory while all
@@ -193,13 +218,15 @@ servers are in sync.
 
 *The master shuts down, or its unit is stopped*
 	The primary sends its whole log to the standbys in the set, however slow the link is. One that has not confirmed the end 5 s after
-	that leaves the set, so it is not promoted. This holds in every mode.
+	that leaves the set, so it is not promoted. This holds in every mode. If the primary does not stop and is killed, an asynchronous
+	standby stays in the set if it has all the log on the primary's disk.
 
 *The primary crashes*
 	The server is restarted. After a second failure within a minute, or if the data are gone, cssc fails over.
 
-*The file system is full, or a tablespace loses its files*
-	The master hands over to a healthy node. A standby that has lost files makes a new copy. A standby that lacks the directory of a new
+*A file system of the data is full or read-only, or a tablespace loses its files*
+	The master hands over to a healthy node. A tablespace with only temporary files is merely reported. A standby or a former primary
+	without room waits for it, and makes no new copy. A standby that has lost files makes a new copy. A standby that lacks the directory of a new
 	tablespace stops until you create it, so create that directory on all servers first.
 
 *The server would not start again*
@@ -227,12 +254,20 @@ servers are in sync.
 *A standby returns*
 	The standby catches up from its replication slot, which keeps up to max_slot_wal_keep_size. So that it cannot fill the primary's
 	disk, the slot keeps the log only while a tenth of the file system is free (at least 128 MB, at most 2 GB). If the master has
-	changed while the standby was out of sync, only wal_keep_size applies. A standby that has missed more makes a new copy.
+	changed while the standby was out of sync, only wal_keep_size applies. A standby that has missed more uses restore_command, however
+	slow that is. It makes a new copy only when it has asked ten times in vain for one file.
+
+*You restore a standby from a backup*
+	Stop its unit, restore the backup with standby.signal, as *pgbackrest --type=standby* does, and start the unit. The standby continues
+	from the backup if that is of the primary's history, and if the node has left the in-sync set. Otherwise it makes a new copy.
+
+*The servers cannot open new connections to each other*
+	Replication goes on, as when a certificate has expired. The status shows the error, and a switchover is refused before the primary stops.
 
 # SLOW AND HUNG SERVERS
 
-The primary commits a record once a second. Every 2 s, the program also reads a block from the data directory and from each other file system
-with a tablespace, past the cache. If either has not succeeded for *hang_timeout*, the node is unhealthy, whether the server hangs, recovers
+The primary commits a record once a second. Every 2 s, the program also sets the time of a directory and reads a block, past the cache, on
+each file system of the data. If either has not succeeded for *hang_timeout*, the node is unhealthy, whether the server hangs, recovers
 or waits for its disk. No timer ends a server that is still working, because a kill would only add a recovery to the wait:
 
 - If a standby in sync takes over, the primary is killed. This is a failover, so the asynchronous mode loses the lag.
@@ -266,16 +301,16 @@ A stale vice can still take over while it is in sync. So it stays vice, and its 
 # ARCHIVING
 
 Only a primary archives, and only its own log files. So a former primary copies its unarchived files to _DIRECTORY_.archive, and runs
-archive_command for them as a standby. *cssc insync list* shows how many files wait. While the command fails, *cssc status --check* fails,
-and a switchover to that node is refused.
+archive_command for them as a standby. *cssc insync list* shows how many files wait. *cssc status --check* fails while the command fails, or
+takes more than 30 s for one file. A switchover to such a standby is refused, unless the primary cannot archive either.
 
-- A switchover gives the command up to 5 s to finish its present file, while clients are still served. A command that hangs for longer holds
-  up the shutdown, and so the clients, for 15 s.
+- A switchover gives the command up to 5 s to finish its present file, while clients are still served. The shutdown then kills a command
+  that has run for 10 s.
 - The program cannot suspend an archive_library, or a command that was set with ALTER SYSTEM. A switchover then waits for all files. If a
   library hangs for 15 s, its remaining files are not archived.
 - Each promotion begins a timeline, and so do *--accept-data-loss* and *adopt*, after which you need a new backup. Set restore_command,
-  which tells the primary the numbers that the archive has. Otherwise, or while the archive is unreachable, it may reuse one, and archiving
-  fails. That command must not hang.
+  which tells the primary the numbers that the archive has. The promotion waits up to 5 s for an answer. Without the command or an answer, it may reuse
+  the number of a restored backup, and archiving fails.
 - After a crash, the command may get a file again. It must then succeed if the archive has the same content.
 
 A server with recovery.signal does not start without *adopt*, because its old data must not count as in sync. An interrupted recovery
@@ -333,10 +368,10 @@ continues by itself if the unit runs; otherwise repeat *adopt*.
   standby has caught up, or cannot replay its log, the cluster waits for it. That also holds in the strict mode, and with a third server.
 - cssc does not fail over if the master's disk dies during the promotion. It also does not if the disk holds up cssc-postgresql itself, as a
   lost NFS server does, or holds up a process in its exit. The status reports the outage; power that node off.
-- The status sees unlogged tables and a missing locale only in databases to which the user postgres can connect on the local socket without
+- The status sees unlogged tables, libraries and locales only in databases to which the user postgres can connect on the local socket without
   a password.
 - Replication uses only the first of a node's addresses.
-- The in-sync set outlasts a removal of the package, and still limits which nodes become master. EXAMPLES shows how to delete it.
+- The in-sync set outlasts a removal of the package, and still limits which nodes become master. Run *leave* before.
 
 # EXIT STATUS
 
@@ -360,7 +395,7 @@ in a drop-in of both units.
 	The settings, and the password of the role _cssc_.
 
 /etc/cssc/conf.d/cssc-postgresql.toml
-	Makes the agent restart the unit at each demote. Delete it when the replication has ended for good.
+	Makes the agent restart the unit at each demote.
 
 /etc/systemd/system/cssc-postgresql\*.service.d/50-group.conf
 	Makes *systemctl enable* link the units to the targets of their group.
@@ -373,6 +408,9 @@ in a drop-in of both units.
 
 /var/lib/cssc-postgresql/record.json
 	Where the data came from, and whether a rewind or a copy is unfinished.
+
+/var/lib/cssc-postgresql/primary.json
+	The settings and rules of the last primary that this standby has followed.
 
 /run/cssc-postgresql/postgresql.conf, /run/cssc-postgresql/restore_command
 	The generated configuration of the server.
@@ -392,11 +430,12 @@ The units set no time limit for a stop. To set one, give both a drop-in with *Ti
 To change the password of the role _cssc_, write the new one to /etc/cssc-postgresql/password on all servers, and restart their
 units. Earlier tokens are then invalid.
 
-To end the replication, disable the units on all servers, the master last, and delete the in-sync set. The data stay. If the set
-was deleted and the database is needed again, disable the units in the same way, and repeat *init* and *join*.
+To end the replication, and run the database on the master n1 alone:
 
-	all# *systemctl disable --now cssc-postgresql cssc-postgresql-spare*++
-n1# *cssc insync delete postgresql*
+	n2# *cssc-postgresql leave*++
+n1# *cssc-postgresql leave*
+
+If the in-sync set was deleted by mistake, disable both units on all servers, and repeat *init* and *join*.
 
 # SEE ALSO
 

@@ -6,8 +6,6 @@ const (
 	probeInterval = 200 * time.Millisecond
 	// reviewInterval separates the probes of a standby that streams. Its primary may have adopted other data in the same term.
 	reviewInterval = 10 * time.Second
-	// gapDelay is how long the replay must stand still before a gap in the log counts. A restore_command may fill it.
-	gapDelay = 3 * time.Second
 	// maxFailedStarts is the number of starts after which the data of a standby count as damaged.
 	maxFailedStarts = 4
 	// maxFailedRewinds is the number of rewinds that fail without a change of the data, before a copy is tried. They take half a minute.
@@ -16,15 +14,10 @@ const (
 
 // follower is the state of a node that does not lead.
 type follower struct {
-	// plan is the decision on the last answer of the primary: StartStandby to follow it, Rewind or Copy. It is valid
+	// plan is the decision on the last answer of the primary: StartStandby to follow it, Rewind, Copy or Accept. It is valid
 	// for its Node and Term.
 	plan               Action
 	probeAt, inspectAt time.Duration
-	// replayed is the position of the last sample, which has not changed since replayedAt.
-	replayed   LSN
-	replayedAt time.Duration
-	// hadGap is that of the last answer. The standby may use the archive only from the first such answer on.
-	hadGap bool
 	// hasRewound and hasCopied are set until the node is in sync again, so that a repair that does not help is not repeated.
 	hasRewound, hasCopied       bool
 	failedStarts, failedRewinds int
@@ -40,7 +33,7 @@ func (m *Machine) follow() {
 	if m.view.Master != "" && (f.plan.Node != m.view.Master || f.plan.Term != m.view.Term) {
 		f.plan = Action{}
 	}
-	needsRepair := f.plan.Kind == Rewind || f.plan.Kind == Copy
+	needsRepair := f.plan.Kind == Rewind || f.plan.Kind == Copy || f.plan.Kind == Accept
 	switch s := m.server; {
 	case s == nil && needsRepair:
 		m.run(f.plan)
@@ -108,10 +101,6 @@ func (m *Machine) probe() bool {
 func (m *Machine) sampledStandby() {
 	f := &m.follower
 	sample := m.server.sample
-	if sample.Position != f.replayed || f.replayedAt == 0 {
-		f.replayed = sample.Position
-		f.replayedAt = m.now
-	}
 	m.judgeFreshness()
 	if sample.IsStreaming {
 		f.obstacle = ""
@@ -132,14 +121,11 @@ func (m *Machine) probed(task Action, result Finished) {
 	if m.data.Voter != "" && m.view.Voter == "" && len(m.view.Members) == 0 { // the agent shows the voter with the set
 		return
 	}
-	if m.follower.obstacle != "" || result.Source.Obstacle != "" { // it explains the failed starts
+	if m.follower.obstacle != "" || result.Source.Obstacle != "" { // it explains the failed starts and rewinds
 		m.follower.failedStarts = 0
+		m.follower.failedRewinds = 0
 	}
 	m.follower.obstacle = result.Source.Obstacle
-	if result.Source.hasGap() && !m.follower.hadGap {
-		m.follower.replayedAt = m.now
-	}
-	m.follower.hadGap = result.Source.hasGap()
 	plan := m.compare(&result.Source)
 	isStarting := m.server != nil && result.Source.Local.Timeline == 0 && m.now < m.server.busySince+m.config.HangTimeout
 	if plan.Kind == Copy && !plan.Keep && isStarting { // its answer may allow a rewind
@@ -164,6 +150,8 @@ func (m *Machine) compare(source *Source) Action {
 	at, _ := m.position(source)
 	end, isAncestor := source.Ends[at.Timeline]
 	switch reason := m.otherHistory(source); {
+	case source.includes(data.Backup) && !m.isMember(m.view.Self): // its repository has all that it holds
+		return Action{Kind: Accept}
 	case reason != "":
 		return Action{Kind: Copy, Keep: true, Reason: reason}
 	case data.State == DataMissing:
@@ -181,8 +169,13 @@ func (m *Machine) compare(source *Source) Action {
 	}
 }
 
-func (s *Source) hasGap() bool {
-	return s.Local.Timeline != 0 && max(s.Local.LSN, s.Received) < s.Oldest
+// includes reports whether a position is part of the history of the source.
+func (s *Source) includes(at Position) bool {
+	if at.Timeline == s.Position.Timeline {
+		return at.LSN <= s.Position.LSN
+	}
+
+	return at.LSN < s.Ends[at.Timeline]
 }
 
 // compareAncestor decides for a standby that has replayed nothing which the source lacks.
@@ -190,7 +183,7 @@ func (m *Machine) compareAncestor(source *Source) Action {
 	history := historyToTake(source)
 	awaitsHistory := history.Timeline != 0 && m.server != nil && history != m.server.history // without it, the archive cannot help
 	switch {
-	case source.hasGap() && !awaitsHistory && m.now-m.follower.replayedAt >= gapDelay:
+	case source.IsLogLost && !awaitsHistory:
 		return Action{Kind: Copy, Reason: "the primary no longer has the log that this node needs"}
 	case m.isDamaged():
 		return m.replace(source, "the standby does not start")
@@ -216,7 +209,6 @@ func (m *Machine) discard(mayRewind bool, fork Position) Action {
 func (m *Machine) repaired(task Action, failure string) {
 	f := &m.follower
 	m.data = nil
-	f.replayedAt = 0
 	f.repairFailure = failure
 	if failure != "" && task.Kind == Rewind {
 		f.failedRewinds++

@@ -25,7 +25,10 @@ type handover struct {
 	// required is what the successor must replay before the primary stops, or 0 until the checkpoint has ended.
 	required   LSN
 	requiredAt time.Duration
-	// successor is set once it has done so.
+	// hasContacted is set once the successor was asked as it will be after the stop. contactFailure is the error of that.
+	hasContacted   bool
+	contactFailure string
+	// successor is set once it has passed both tests.
 	successor string
 	// isFinal means that a healthy primary stops and cannot start again, so that only the set can keep a standby from taking over.
 	isFinal, hasTriedRemoval bool
@@ -62,7 +65,9 @@ func (m *Machine) prepareHandover() {
 	case m.server.isLocked: // only the demote can tell whether the successor has everything
 		h.successor = name
 		m.answer("")
-	case h.required == 0:
+	case h.contactFailure != "":
+		refuse(" admits no new connection: " + h.contactFailure)
+	case h.required == 0, !h.hasContacted:
 		h.holdUntil = m.now + holdTimeout
 	case isArchiving && !m.isDue(h.requiredAt+handoverTimeout):
 	case p.isConnected && p.Replayed >= h.required:
@@ -91,7 +96,7 @@ func (m *Machine) finishHandover() {
 		h.stoppedAt = m.now
 	}
 	unconfirmed := m.leader.names(func(p *peer) bool {
-		hasAll := m.data != nil && m.data.IsClean && h.confirmed[p.name] > m.data.Position.LSN
+		hasAll := m.endOfLog() != 0 && h.confirmed[p.name] >= m.endOfLog()
 
 		return !hasAll && (h.isFinal && p.mayBeMember || !h.isFinal && p.name == h.successor)
 	})
@@ -100,17 +105,29 @@ func (m *Machine) finishHandover() {
 		m.answer("")
 	case !m.isDue(m.retryAt):
 	case m.data == nil && m.now < h.stoppedAt+handoverTimeout:
-		m.run(Action{Kind: Inspect})
-	case m.data != nil && m.data.IsClean && m.confirm(unconfirmed):
+		m.run(Action{Kind: Inspect, Fork: Position{LSN: m.leader.position}})
+	case h.isFinal && m.config.Mode != Asynchronous && (m.data == nil || !m.data.IsClean): // after a crash they have what the mode promises
+		m.answer("")
+	case m.endOfLog() != 0 && m.confirm(unconfirmed):
 	case !h.isFinal:
 		m.answer("the standby on " + h.successor + " may lack the last transactions, so the primary starts again")
-	case m.config.Mode != Asynchronous && (m.data == nil || !m.data.IsClean): // a crash, after which they have what the mode promises
-		m.answer("")
 	case h.hasTriedRemoval && m.now >= h.stoppedAt+2*handoverTimeout:
 		m.answer("the standby on " + strings.Join(unconfirmed, ", ") + " may lack the last transactions, and cannot leave the in-sync set")
 	default:
 		h.hasTriedRemoval = true
 		m.remove(unconfirmed, "the primary has stopped, and the end of its log is not confirmed")
+	}
+}
+
+// endOfLog returns how far a standby must have the log of the stopped primary, or 0 if that is unknown.
+func (m *Machine) endOfLog() LSN {
+	switch {
+	case m.data == nil:
+		return 0
+	case m.data.IsClean:
+		return m.data.Position.LSN + 1
+	default:
+		return m.data.End
 	}
 }
 
@@ -130,10 +147,18 @@ func (m *Machine) confirm(nodes []string) bool {
 	return true
 }
 
-func (m *Machine) confirmed(node string, at LSN) {
+func (m *Machine) confirmed(node string, result *Finished) {
+	if m.call == CallPrepare {
+		m.handover.hasContacted = true
+		if !result.IsTimeout { // a lock may hold up the login, and ends with the primary
+			m.handover.contactFailure = result.Failure
+		}
+
+		return
+	}
 	if m.handover.confirmed == nil {
 		m.handover.confirmed = map[string]LSN{}
 	}
 	m.handover.lastAsked = node
-	m.handover.confirmed[node] = at
+	m.handover.confirmed[node] = result.Position
 }

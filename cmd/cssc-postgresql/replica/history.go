@@ -108,6 +108,5 @@ func (m *Machine) tookHistory(task Action, result Finished) {
 	if m.server != nil {
 		m.server.history = task.History
 		m.server.wasMisled = result.WasMisled
-		m.follower.replayedAt = m.now
 	}
 }

@@ -89,19 +89,61 @@ func TestStandbyThatWasPromotedByHandIsComparedAgain(t *testing.T) {
 	d.finish(replica.Copy, replica.Finished{})
 }
 
-func TestGapCountsOnlyOnceTheStandbyHasTheHistory(t *testing.T) {
+func TestOnlyALostLogCostsACopy(t *testing.T) {
 	t.Parallel()
-	source := replica.Source{Term: 2, Position: at(2, 900), Ends: ends{1: 100}, History: "text", Local: at(1, 100), Oldest: 500}
+	source := replica.Source{Term: 2, Position: at(2, 900), Ends: ends{1: 100}, History: "text", Local: at(1, 100), IsLogLost: true}
 	d := newDriver(t, "n2", replica.Data{State: replica.DataStandby, Position: at(1, 100)})
 	d.finish(replica.StartStandby, replica.Finished{})
-	d.next()
-	d.now += hangTimeout / 2
-	d.finish(replica.Probe, replica.Finished{Source: source})
+	d.finish(replica.Probe, replica.Finished{Source: source}) // without the history, it has asked for the wrong files
 	d.finish(replica.Configure, replica.Finished{})
 	d.finish(replica.TakeHistory, replica.Finished{})
-	for begin := d.now; d.now < begin+3*time.Second; d.next() { // the archive gets its time
+	source.IsLogLost = false
+	for begin := d.now; d.now < begin+time.Minute; d.next() { // the replay stands still
 		d.finish(replica.Probe, replica.Finished{Source: source})
 	}
+	source.IsLogLost = true
 	d.finish(replica.Probe, replica.Finished{Source: source})
 	d.finish(replica.Stop, replica.Finished{})
+}
+
+func TestRestoredBackupFollowsOnlyFromTheHistoryAndOutsideTheSet(t *testing.T) {
+	t.Parallel()
+	source := replica.Source{Term: 2, Position: at(3, 900), Ends: ends{1: 100}}
+	for name, c := range map[string]struct {
+		backup   replica.Position
+		isMember bool
+		want     replica.Kind
+	}{
+		"same timeline":   {at(3, 900), false, replica.Accept},
+		"ancestor":        {at(1, 99), false, replica.Accept},
+		"member":          {at(3, 500), true, replica.Copy},
+		"beyond the fork": {at(1, 100), false, replica.Copy},
+		"ahead":           {at(3, 901), false, replica.Copy},
+		"other timeline":  {at(2, 50), false, replica.Copy},
+		"no backup":       {replica.Position{}, false, replica.Copy},
+	} {
+		d := newDriver(t, "n2", replica.Data{State: replica.DataMissing, Backup: c.backup, KeepReason: "another copy"})
+		if !c.isMember {
+			d.step(replica.View{Self: "n1", Master: "n2", Term: 2, Peers: []string{"n2"}, Members: []string{"n2"}})
+		}
+		d.finish(replica.Probe, replica.Finished{Source: source})
+		if got := d.next(); got.Kind != c.want || got.Kind == replica.Copy && !got.Keep {
+			t.Errorf("%s: task %+v, want one of kind %d that deletes nothing", name, got, c.want)
+		}
+	}
+}
+
+func TestRewindsOnAFullDiskDoNotCount(t *testing.T) {
+	t.Parallel()
+	data := replica.Data{State: replica.DataPrimary, Position: at(1, 100)}
+	source := replica.Source{Term: 2, Position: at(2, 900), Ends: ends{1: 90}}
+	full := source
+	full.Obstacle = "the file system is full"
+	d := newDriver(t, "n2", data)
+	for range 6 {
+		d.finish(replica.Probe, replica.Finished{Source: full})
+		d.finish(replica.Probe, replica.Finished{Source: source})
+		d.finish(replica.Rewind, replica.Finished{Failure: "no space"})
+		d.finish(replica.Inspect, replica.Finished{Data: data})
+	}
 }

@@ -263,6 +263,8 @@ func (m *Machine) replicate() {
 	switch {
 	case m.mayRemove(lost):
 		m.remove(lost, "no connection, no progress or too much lag")
+	case m.call == CallPrepare && !m.handover.hasContacted:
+		m.run(Action{Kind: Confirm, Node: m.view.Successor})
 	case len(proven) > 0:
 		l.peer(proven[0]).mayBeMember = true
 		m.run(Action{Kind: Add, Term: l.term, Nodes: proven[:1], Reason: "caught up"})

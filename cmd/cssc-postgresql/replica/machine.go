@@ -373,10 +373,10 @@ func (m *Machine) applyResult(task Action, result Finished) {
 		m.vouched(task, result.Position)
 	case TakeHistory:
 		m.tookHistory(task, result)
-	case Rewind, Copy:
+	case Rewind, Copy, Accept:
 		m.repaired(task, result.Failure)
 	case Confirm:
-		m.confirmed(task.Node, result.Position)
+		m.confirmed(task.Node, &result)
 	}
 }
 

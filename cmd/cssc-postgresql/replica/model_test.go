@@ -301,7 +301,7 @@ func (n *node) inspect() replica.Data {
 	case n.isStandby:
 		data.State = replica.DataStandby
 	default:
-		data.IsClean = n.isClean
+		data.IsClean, data.End = n.isClean, n.end()
 	}
 
 	return data
@@ -365,7 +365,7 @@ func (w *world) probe(n, source *node, isUp bool, answer *replica.Source) bool {
 	}
 	settings := source.server.effective
 	*answer = replica.Source{
-		Term: settings.Term, Origin: settings.Origin, Ends: source.ends, Oldest: source.oldest,
+		Term: settings.Term, Origin: settings.Origin, Ends: source.ends, IsLogLost: isUp && n.end() < source.oldest,
 		Position: replica.Position{Timeline: source.timeline, LSN: source.end()},
 	}
 	if isUp {

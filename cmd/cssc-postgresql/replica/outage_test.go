@@ -42,6 +42,10 @@ type site struct {
 	// The record of a clean shutdown begins at 200, and the standby has the log up to confirmed.
 	isClean   bool
 	confirmed replica.LSN
+	// end is that of the log after a kill. contact, if it has a failure, is the result of each Confirm. answer is the last one.
+	end     replica.LSN
+	contact replica.Finished
+	answer  string
 	// task ends at doneAt with result.
 	task   replica.Kind
 	doneAt time.Duration
@@ -50,8 +54,12 @@ type site struct {
 }
 
 func newSite(master string, members ...string) *site {
+	return newSiteIn(replica.Synchronous, master, members...)
+}
+
+func newSiteIn(mode replica.Mode, master string, members ...string) *site {
 	s := &site{
-		Machine: replica.New(replica.Config{Mode: replica.Synchronous, StandbyTimeout: 2 * time.Second, HangTimeout: hangTimeout}),
+		Machine: replica.New(replica.Config{Mode: mode, StandbyTimeout: 2 * time.Second, HangTimeout: hangTimeout}),
 		view:    replica.View{Self: "n1", Master: master, Term: 2, IsMaster: master == "n1", IsReady: true, Members: members},
 		sample:  replica.Sample{IsPrimary: master == "n1", Position: 100, Standbys: map[string]replica.Standby{"n2": {Flushed: 100, Replayed: 100}}},
 		now:     time.Second,
@@ -68,7 +76,9 @@ func (s *site) step(event replica.Event) {
 		switch action.Kind {
 		case replica.Cancel:
 			s.doneAt = s.now
-		case replica.Answer, replica.Barrier:
+		case replica.Answer:
+			s.answer = action.Failure
+		case replica.Barrier:
 		default:
 			s.task, s.doneAt, s.result = action.Kind, s.now+time.Millisecond, s.resultOf(action.Kind)
 			if s.result.Failure == "timeout" {
@@ -84,8 +94,10 @@ func (s *site) resultOf(kind replica.Kind) replica.Finished {
 		return stalled().result
 	case (kind == replica.Observe || kind == replica.Heartbeat) && s.condition.result.Failure != "":
 		return s.condition.result
+	case kind == replica.Confirm && s.contact.Failure != "":
+		return s.contact
 	case s.view.IsMaster:
-		data := replica.Data{State: replica.DataPrimary, IsClean: s.isClean, Position: replica.Position{Timeline: 1, LSN: 200}}
+		data := replica.Data{State: replica.DataPrimary, IsClean: s.isClean, End: s.end, Position: replica.Position{Timeline: 1, LSN: 200}}
 
 		return replica.Finished{Sample: s.sample, Data: data, Position: s.confirmed}
 	default:

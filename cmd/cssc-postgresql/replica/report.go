@@ -152,6 +152,8 @@ func (m *Machine) state() string {
 		return "replaying the log before the promotion"
 	case s != nil && s.sample.IsStreaming && s.sample.IsBlocked:
 		return "streaming; the replay waits for a reader"
+	case s != nil && s.sample.IsStreaming && m.hasAskedPrimary && m.lastFailure != "" && m.now >= s.until:
+		return "streaming; it cannot connect again: " + m.lastFailure
 	case s != nil && s.sample.IsStreaming:
 		return "streaming"
 	case m.lastFailure == "", m.hasAskedPrimary && m.view.Master == "":
@@ -195,6 +197,8 @@ func (a *Action) Describe() string {
 		return "rewind to the history of " + a.Node + ": " + a.Reason
 	case Copy:
 		return "copy all data from " + a.Node + ": " + a.Reason
+	case Accept:
+		return "follow " + a.Node + " with the restored backup"
 	case Answer:
 		return a.Failure
 	default:

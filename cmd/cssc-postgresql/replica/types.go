@@ -96,6 +96,10 @@ type Data struct {
 	State DataState
 	// IsClean means that a primary was shut down in order. Position is then the start of its last record.
 	IsClean bool
+	// End is that of the last record of a primary that was killed, if Inspect was asked for it and has found it.
+	End LSN
+	// Backup is set for missing data that are a restored backup of a standby, which has not run yet. It is their position.
+	Backup Position
 	// Position is, for a standby, how far it has replayed at least. Missing data have one if their remains tell it.
 	Position Position
 	// Ends has the end of each earlier timeline in their history.
@@ -161,8 +165,8 @@ type Source struct {
 	// Ends has the end of each earlier timeline in its history, and History the text of that.
 	Ends    map[uint32]LSN
 	History string
-	// Oldest is the start of the log that it still has, or 0 if that is unknown.
-	Oldest LSN
+	// IsLogLost means that the local standby needs a file that neither it, nor the primary, nor the archive has.
+	IsLogLost bool
 	// Local is how far the local standby had replayed before the answer, Received how far it had the log. Both are zero
 	// if it gave no answer.
 	Local    Position
@@ -193,7 +197,7 @@ type Kind uint8
 
 // The tasks, each of which ends with one Finished, and the other actions.
 const (
-	// Inspect reads Data.
+	// Inspect reads Data. With a Fork that the log has reached, it also looks for Data.End.
 	Inspect Kind = iota + 1
 	// StartPrimary starts the server on the data of a primary, with Settings.
 	StartPrimary
@@ -238,6 +242,8 @@ const (
 	Rewind
 	// Copy sets the data aside and copies those of Node. It then deletes the old ones, unless Keep is set.
 	Copy
+	// Accept makes a restored backup the data of this standby. It fails unless the master confirms that this node is no member.
+	Accept
 	// Confirm reads how far the standby on Node has the log.
 	Confirm
 	// Barrier waits until all processes of the primary use Settings, makes a checkpoint and reads the flushed position.
@@ -334,6 +340,8 @@ type Finished struct {
 	IsStopRequested bool
 	// IsAtWork means that it has computed or waited for its disk during a task that has failed.
 	IsAtWork bool
+	// IsTimeout means that it has got no answer in time.
+	IsTimeout bool
 	// IsBroken means that its data are gone.
 	IsBroken bool
 	// WasMisled means that TakeHistory has found another timeline, which the server gives up only in a restart.

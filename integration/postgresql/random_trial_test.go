@@ -108,8 +108,8 @@ func setUpArchive(t *testing.T, d *database.Database) *lab.Node {
 	}
 	for _, node := range d.Servers {
 		node.Run(t, "sh", "-ec", `set="pg_conftool $0 main set"; $set archive_mode on; $set max_prepared_transactions 100
-			$set archive_command 'sleep 1; pgbackrest --stanza=main --compress-type=lz4 archive-push %p'
-			$set restore_command 'pgbackrest --stanza=main archive-get %f %p'`, d.Version)
+			$set archive_command '`+archiveGate+`sleep 1; pgbackrest --stanza=main --compress-type=lz4 archive-push %p'
+			$set restore_command '`+archiveGate+`pgbackrest --stanza=main archive-get %f %p'`, d.Version)
 	}
 	master, _ := d.Settle("before the archive")
 	master.Run(t, "su", "-", "postgres", "-c", "pgbackrest --stanza=main stanza-create")
@@ -319,6 +319,8 @@ func (s *databaseSequence) step(node *lab.Node, isFirst, isMaster bool) {
 		{"network healed", func() { d.Heal(t) }},
 		{"agent killed", func() { s.operate(node, "systemctl kill -s KILL cssc-agent.service") }},
 		{"switchover", func() { s.operate(node, "cssc switchover --yes") }},
+		{"archive fails", func() { s.repairs = append(s.repairs, breakArchive(t, d, archiveFails)) }},
+		{"archive hangs", func() { s.repairs = append(s.repairs, breakArchive(t, d, archiveHangs)) }},
 	}
 	if slices.Contains(d.Servers, node) {
 		faults = append(faults, []fault{

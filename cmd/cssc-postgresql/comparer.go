@@ -43,7 +43,7 @@ const (
   where value is distinct from boot_val and value <> '(disabled)'
 union all select 'map', concat_ws(' ', map_name, sys_name, pg_username), '', '', '', '', '', '' from pg_ident_file_mappings where error is null
 union all (select 'rule', type, db, who, address, netmask, auth_method, hashtext(options::text)::text
-  from pg_hba_file_rules with ordinality r, unnest(database) db, unnest(user_name) who where who <> 'cssc' order by ordinality, db, who)`
+  from pg_hba_file_rules() with ordinality r, unnest(database) db, unnest(user_name) who where who <> 'cssc' order by ordinality, db, who)`
 	primaryProfileQuery = `select encode(pg_read_binary_file('` + profileLink + `', 0, 16000000, true), 'hex')`
 )
 

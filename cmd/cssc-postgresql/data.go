@@ -201,10 +201,9 @@ func (i *installation) endOfLog(ctx context.Context, checkpoint replica.Position
 	defer cancel()
 	start := max(checkpoint.LSN, reached-min(reached, margin))
 	text, _ := i.dumpLog(ctx, replica.Position{Timeline: checkpoint.Timeline, LSN: start}, "--stats").Output() // the end is an error
-	var first, end string
-	if _, err := fmt.Sscanf(string(text), "WAL statistics between %s and %s", &first, &end); err != nil {
-		return 0
-	}
+	_, summary, _ := strings.Cut(string(text), "WAL statistics between ")
+	span, _, _ := strings.Cut(summary, ":")
+	_, end, _ := strings.Cut(span, " and ")
 
 	return parseLSN(end)
 }

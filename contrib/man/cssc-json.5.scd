@@ -310,6 +310,7 @@ replication[].replicas[].obstacle              string, optional
 replication[].replicas[].freshness             string, optional
 replication[].replicas[].excluded              boolean, optional
 replication[].replicas[].in_sync               boolean
+replication[].replicas[].silent                boolean, optional
 replication[].group                            string, optional
 set_aside[]                                    object, optional
 set_aside[].node                               string

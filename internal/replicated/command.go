@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/release"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -55,11 +53,12 @@ func Say(command *cobra.Command, format string, args ...any) {
 // WithStatusIfAny is WithStatus for a command that also works on a removed node, whose agent is stopped. The work then gets no client, and
 // an empty status.
 func WithStatusIfAny(ctx context.Context, group Group, work func(*dbusapi.Client, *levels.Status) error) error {
-	if exec.CommandContext(ctx, "systemctl", "is-active", "--quiet", names.AgentUnit).Run() != nil {
+	const advice = "see: systemctl status cssc-agent"
+	if errors.Is(WithStatus(ctx, group, advice, func(*dbusapi.Client, *levels.Status) error { return nil }), dbusapi.ErrNoAgent) {
 		return work(nil, &levels.Status{})
 	}
 
-	return WithStatus(ctx, group, "see: systemctl status cssc-agent", work)
+	return WithStatus(ctx, group, advice, work)
 }
 
 // WithStatus runs the work of a command that needs the agent. advice ends the error if that does not answer.

@@ -21,6 +21,7 @@ type Rule struct {
 	Options string `json:"options"`
 }
 
+// String leaves out the options.
 func (r Rule) String() string {
 	return strings.Join(strings.Fields(fmt.Sprintln(r.Type, r.Database, r.User, r.Address, r.Method)), " ")
 }

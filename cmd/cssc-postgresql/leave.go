@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -88,6 +89,9 @@ func (i *installation) undoSetup(ctx context.Context, isPrimary bool) error {
 
 // runAlone gives the database back to the unit of the distribution, and deletes the in-sync set.
 func (s *setup) runAlone(ctx context.Context, i *installation) error {
+	if err := i.keepListening(ctx); err != nil {
+		return err
+	}
 	unit := i.formerUnit(ctx)
 	if unit == "" {
 		s.say("Start the database in %s by your own unit.", i.DataDirectory)
@@ -99,4 +103,17 @@ func (s *setup) runAlone(ctx context.Context, i *installation) error {
 	}
 
 	return s.client.DeleteInSync(ctx, component, s.status.Term)
+}
+
+// keepListening lets the clients connect as before. The line precedes the user's settings, as it did in the cluster.
+func (i *installation) keepListening(ctx context.Context) error {
+	if addresses, err := i.configured(ctx, "listen_addresses"); addresses != "localhost" {
+		return err
+	}
+
+	return i.owner.do(func() error {
+		_, err := editFile(i.ConfigFile, func(text string) string { return listenEverywhere + strings.TrimPrefix(text, listenEverywhere) })
+
+		return err
+	})
 }

@@ -31,7 +31,7 @@ func (t *readTest) refusal(directory string) string {
 		return ""
 	}
 
-	return "the file system of " + placeName(directory) + " is read-only; see: journalctl -k"
+	return readOnlyText(directory)
 }
 
 // testReads begins a test if one is due, and returns for how long the tests have not succeeded.

@@ -173,6 +173,9 @@ func (s *server) copyData(ctx context.Context, task *replica.Action) error {
 	if err != nil {
 		return fmt.Errorf("list the tablespaces on %s: %w", task.Node, err)
 	}
+	if text := s.checkWritable(); text != "" { // each attempt would leave a copy of the files that it cannot move
+		return errors.New(text)
+	}
 	if err = s.checkSpace(task); err != nil {
 		return err
 	}

@@ -33,9 +33,10 @@ const (
 	noStandby = "(no standby)"
 )
 
+const listenEverywhere = "listen_addresses = '*'\n"
+
 // defaults precede the user's file, which may change them.
-const defaults = `listen_addresses = '*'
-wal_keep_size = '256MB'
+const defaults = listenEverywhere + `wal_keep_size = '256MB'
 max_slot_wal_keep_size = '10GB'
 wal_retrieve_retry_interval = '500ms'
 wal_receiver_timeout = '5s'

@@ -2,8 +2,11 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -77,8 +80,24 @@ func (i *installation) holdsNoTables(directory string) bool {
 	return len(files) == 0
 }
 
-// lackOfSpace describes a full file system, on which a start or a rewind fails although the data are sound.
-func (i *installation) lackOfSpace() (text string) {
+func readOnlyText(directory string) string {
+	return "the file system of " + placeName(directory) + " is read-only; see: journalctl -k"
+}
+
+// checkWritable may wait for the disk, so it is only for a node whose server does not serve.
+func (i *installation) checkWritable() (text string) {
+	for _, directory := range i.directories() {
+		if errors.Is(i.owner.do(func() error { return os.Chtimes(directory, time.Time{}, time.Now()) }), unix.EROFS) {
+			text = readOnlyText(directory)
+		}
+	}
+
+	return text
+}
+
+// lackOfSpace describes a full or read-only file system, on which a start or a rewind fails although the data are sound.
+func (i *installation) lackOfSpace() string {
+	text := i.checkWritable()
 	for _, directory := range i.directories() {
 		if !i.holdsNoTables(directory) {
 			text = cmp.Or(text, fullness(directory, megabyte))

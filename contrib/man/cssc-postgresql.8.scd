@@ -43,7 +43,8 @@ All commands need root. *init*, *join* and *leave* can be repeated after an inte
 
 *leave*
 	Undoes *init* or *join*, and keeps the data. Run it on each standby, and then on the master. There it deletes the in-sync set, and
-	starts the database in the distribution's unit. On any other node, also one without an agent, that unit stays disabled, because the data
+	starts the database in the distribution's unit; postgresql.conf gets listen_addresses = '\*' unless it has that setting.
+	On any other node, also one without an agent, that unit stays disabled, because the data
 	become outdated. To start them all the same, delete standby.signal, and enable that unit; on Debian, write _auto_ to start.conf.
 
 *adopt*

@@ -89,7 +89,7 @@ func differInCollation(t *testing.T, d *database.Database, master, vice *lab.Nod
 	repair := addLine(t, vice, settingsFile(d, "environment"), "LD_PRELOAD = '/lab/version.so'")
 	vice.Run(t, "systemctl", "restart", database.Unit)
 	awaitBadStatus(t, master, "of the collation xx_XX.utf8, but this machine has 2.99")
-	d.Settle("with the other library")
+	d.AwaitInSync(master, vice, true)
 	requireRefusal(t, master, "cssc switchover --yes", "collation")
 	repair()
 	vice.Run(t, "systemctl", "restart", database.Unit)

@@ -26,9 +26,9 @@ func TestTrialPostgreSQLEachFileSystem(t *testing.T) {
 	d.Query(master, "create table far tablespace tables as select 1 n; checkpoint")
 	playCasesOn(t, d,
 		databaseCase{"full", loseWrites("! cat /dev/zero >/srv/tables/filler", "rm /srv/tables/filler")},
+		databaseCase{"read-only", loseWrites("mount -o bind,ro /srv/tables /srv/tables", "umount -l /srv/tables")},
 		databaseCase{"temporary", fillWithoutGain("scratch", false)},
 		databaseCase{"full-everywhere", fillWithoutGain("tables", true)},
-		databaseCase{"read-only", loseWrites("mount -o bind,ro /srv/tables /srv/tables", "umount -l /srv/tables")},
 	)
 }
 

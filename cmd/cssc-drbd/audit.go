@@ -12,7 +12,6 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/atomicfile"
-	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 const (
@@ -38,7 +37,7 @@ func (s *supervisor) prepare(ctx context.Context) (err error) {
 	if err = s.config.checkGroup(s.group); err != nil {
 		return err
 	}
-	if err = errors.Join(atomicfile.Remove(s.name.permitPath()), os.MkdirAll(names.DRBDStateDir, directoryMode)); err != nil {
+	if err = errors.Join(atomicfile.Remove(s.name.permitPath()), os.MkdirAll(stateDir(), directoryMode)); err != nil {
 		return err
 	}
 	if err = protect(s.config.Mount, true); err != nil && s.failure == "" {

@@ -39,15 +39,17 @@ func parseName(text string) (diskName, error) {
 	return diskName(text), nil
 }
 
-func (n diskName) String() string       { return string(n) }
-func (n diskName) component() string    { return "drbd-" + string(n) }
-func (n diskName) unit() string         { return names.DRBDUnitPrefix + string(n) + ".service" }
-func (n diskName) configPath() string   { return names.DRBDConfigDir + "/" + string(n) + ".toml" }
-func (n diskName) resourcePath() string { return "/etc/drbd.d/" + string(n) + ".res" }
-func (n diskName) dropInPath() string   { return names.DRBDDropInPrefix + string(n) + ".toml" }
+func (n diskName) String() string    { return string(n) }
+func (n diskName) component() string { return "drbd-" + string(n) }
+func (n diskName) unit() string      { return names.DRBDUnitPrefix + string(n) + ".service" }
+func (n diskName) configPath() string {
+	return rootDir + names.DRBDConfigDir + "/" + string(n) + ".toml"
+}
+func (n diskName) resourcePath() string { return rootDir + "/etc/drbd.d/" + string(n) + ".res" }
+func (n diskName) dropInPath() string   { return rootDir + names.DRBDDropInPrefix + string(n) + ".toml" }
 
 // markPath exists from a failure of the disk until it has been compared with the peer's.
-func (n diskName) markPath() string { return names.DRBDStateDir + "/" + string(n) + ".failed" }
+func (n diskName) markPath() string { return stateDir() + "/" + string(n) + ".failed" }
 
 // oldMarkPath is a mark that is being cleared, and still counts.
 func (n diskName) oldMarkPath() string { return n.markPath() + ".old" }
@@ -55,20 +57,20 @@ func (n diskName) oldMarkPath() string { return n.markPath() + ".old" }
 func (n diskName) isMarked() bool { return mayExist(n.markPath()) || mayExist(n.oldMarkPath()) }
 
 // unflushedPath exists from the power cut of a standby until its disk has been compared with the peer's.
-func (n diskName) unflushedPath() string { return names.DRBDStateDir + "/" + string(n) + ".unflushed" }
+func (n diskName) unflushedPath() string { return stateDir() + "/" + string(n) + ".unflushed" }
 
 // unsharedPath exists while this copy may have writes that the peer lacks. It has the count of accepted losses at the time of those writes.
-func (n diskName) unsharedPath() string { return names.DRBDStateDir + "/" + string(n) + ".unshared" }
+func (n diskName) unsharedPath() string { return stateDir() + "/" + string(n) + ".unshared" }
 
 // keepPeerPath exists on a restored master until an operator gives up the peer's copy.
-func (n diskName) keepPeerPath() string { return names.DRBDStateDir + "/" + string(n) + ".keep-peer" }
+func (n diskName) keepPeerPath() string { return stateDir() + "/" + string(n) + ".keep-peer" }
 
 func (n diskName) markShared() error {
 	return errors.Join(atomicfile.Remove(n.unsharedPath()), atomicfile.Remove(n.keepPeerPath()))
 }
 
 // voterPath is the file of an [origin].
-func (n diskName) voterPath() string { return names.DRBDStateDir + "/" + string(n) + ".voter" }
+func (n diskName) voterPath() string { return stateDir() + "/" + string(n) + ".voter" }
 
 func (n diskName) removeMarks() error {
 	return errors.Join(atomicfile.Remove(n.markPath()), atomicfile.Remove(n.oldMarkPath()), atomicfile.Remove(n.unflushedPath()),
@@ -76,7 +78,7 @@ func (n diskName) removeMarks() error {
 }
 
 // permitPath exists while DRBD may take the peer as fenced.
-func (n diskName) permitPath() string { return names.DRBDRunDir + "/" + string(n) + ".alone" }
+func (n diskName) permitPath() string { return rootDir + names.DRBDRunDir + "/" + string(n) + ".alone" }
 
 var groupPattern = regexp.MustCompile(`(?m)^group = "([\w-]+)"`)
 
@@ -138,7 +140,7 @@ func (c *config) check() error {
 }
 
 func (c *config) mountUnit() string     { return unit.UnitNamePathEscape(c.Mount) + ".mount" }
-func (c *config) mountUnitPath() string { return "/etc/systemd/system/" + c.mountUnit() }
+func (c *config) mountUnitPath() string { return rootDir + "/etc/systemd/system/" + c.mountUnit() }
 
 // mountUnitText orders the mount only by its level and this program, whose unit is stopped before the network.
 func (c *config) mountUnitText(minor int) string {

@@ -14,7 +14,7 @@ import (
 
 // mayServe reports whether the units of the group's master may run.
 func (s *supervisor) mayServe() bool {
-	return mayExist(names.DirOf(string(s.group), names.RunDir) + "/role/master")
+	return mayExist(rootDir + names.DirOf(string(s.group), names.RunDir) + "/role/master")
 }
 
 // openCall returns the invocation that waits for an answer, or nil, and a status that is at least as new.

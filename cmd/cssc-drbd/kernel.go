@@ -26,12 +26,12 @@ func devicePath(minor int) string { return "/dev/drbd" + strconv.Itoa(minor) }
 
 // loadModule fails unless the kernel has DRBD 8.4. Version 9 has other states, and promotes by itself.
 func loadModule(ctx context.Context) error {
-	if !mayExist(statePath) {
+	if !mayExist(rootDir + statePath) {
 		if _, err := output(ctx, "modprobe", "drbd"); err != nil {
 			return fmt.Errorf("this kernel has no DRBD: %w", err)
 		}
 	}
-	text, err := os.ReadFile(statePath)
+	text, err := os.ReadFile(rootDir + statePath)
 	if version, _, _ := strings.Cut(string(text), "\n"); err == nil && !strings.HasPrefix(version, "version: 8.4.") {
 		return fmt.Errorf("%s shows %q; want the DRBD 8.4 that comes with Linux", statePath, version)
 	}
@@ -58,7 +58,7 @@ type state struct {
 func (s state) progress() string { return s.sent + s.counters }
 
 func readState(minor int) (state, error) {
-	text, err := os.ReadFile(statePath)
+	text, err := os.ReadFile(rootDir + statePath)
 	if err != nil {
 		return state{}, err
 	}
@@ -216,7 +216,8 @@ func wasConnectedStandby(identifiers string) bool { return standbyPattern.MatchS
 
 // withPermit lets the handler fence-peer succeed during a command. At any other time it fails, which keeps the I/O frozen.
 func (r *resource) withPermit(ctx context.Context, command []string) error {
-	if err := errors.Join(os.MkdirAll(names.DRBDRunDir, directoryMode), os.WriteFile(r.name.permitPath(), nil, publicMode)); err != nil {
+	err := errors.Join(os.MkdirAll(rootDir+names.DRBDRunDir, directoryMode), os.WriteFile(r.name.permitPath(), nil, publicMode))
+	if err != nil {
 		return err
 	}
 

@@ -43,7 +43,7 @@ func (c *config) checkApart(others []config) error {
 }
 
 func otherDisks(name diskName) (others []config) {
-	paths, _ := filepath.Glob(names.DRBDConfigDir + "/*.toml") // the pattern is valid
+	paths, _ := filepath.Glob(rootDir + names.DRBDConfigDir + "/*.toml") // the pattern is valid
 	for _, path := range paths {
 		if c, err := loadConfig(strings.TrimSuffix(filepath.Base(path), ".toml")); err == nil && c.Name != name {
 			others = append(others, c)
@@ -70,9 +70,9 @@ func renewMountPoint(mount string) error {
 	return nil
 }
 
-// protect sets or clears the immutable flag of the directory beneath a mount. A service that outlasts the mount would otherwise write
+// setImmutable sets or clears the immutable flag of the directory beneath a mount. A service that outlasts the mount would otherwise write
 // to the local disk, and acknowledge that.
-func protect(mount string, isOn bool) (err error) {
+func setImmutable(mount string, isOn bool) (err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("change the immutable flag of %s: %w", mount, err)

@@ -74,7 +74,7 @@ func (s *session) unlistMount(ctx context.Context, c *config) error {
 			return fmt.Errorf("%s is still in sync; remove the disk there first: %w", c.Peer, err)
 		}
 	}
-	cluster, err := activeconfig.LoadMerged(names.RunDir, names.ConfigDir)
+	cluster, err := activeconfig.LoadMerged(rootDir+names.RunDir, rootDir+names.ConfigDir)
 	if err != nil || !slices.ContainsFunc(cluster.Services, func(s agentconfig.Service) bool { return s.Unit == c.mountUnit() }) {
 		return err
 	}

@@ -103,7 +103,7 @@ func checkInstallable(ctx context.Context, c *config) error {
 		return errors.New("drbd.service would connect the disk behind the back of the cluster; run: systemctl disable drbd.service")
 	}
 
-	return c.Group.CheckUnit(c.mountUnit())
+	return checkUnit(c.Group, c.mountUnit())
 }
 
 // install starts this program last, because its report lets the node join the in-sync set.
@@ -170,7 +170,7 @@ func (c *config) serviceCommand(args ...string) []string {
 // await shows the state of this node until it is in sync.
 func (s *session) await(ctx context.Context, name diskName) error {
 	for shown, connected := "", time.Now(); ; {
-		if !async.Sleep(ctx, waitInterval*3) {
+		if !async.Sleep(ctx, awaitInterval) {
 			return errors.New("interrupted; the set-up continues, see: cssc insync list")
 		}
 		own := s.ownReplica(ctx, name)

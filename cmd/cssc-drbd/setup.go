@@ -218,7 +218,7 @@ func (d *newDisk) judge(data content, room int64) error {
 func (s *session) newLink(ctx context.Context, d *newDisk) (*link, error) {
 	l := &link{Algorithm: "sha256", Secret: rand.Text()}
 	defined, _ := output(ctx, drbdadm("sh-minor", "all")...) // it fails without resources
-	for slices.Contains(strings.Fields(defined), strconv.Itoa(l.Minor)) || mayExist(devicePath(l.Minor)) {
+	for slices.Contains(strings.Fields(defined), strconv.Itoa(l.Minor)) || mayExist(rootDir+devicePath(l.Minor)) {
 		l.Minor++
 	}
 
@@ -257,7 +257,7 @@ func define(ctx context.Context, name diskName, l *link, s *storage) (*resource,
 	if err != nil {
 		return nil, fmt.Errorf("this node cannot replicate at %s: %w", l.Local, err)
 	}
-	cluster, loadErr := activeconfig.Load(names.RunDir, names.ConfigDir)
+	cluster, loadErr := activeconfig.Load(rootDir+names.RunDir, rootDir+names.ConfigDir)
 	host, hostErr := os.Hostname()
 	if err = errors.Join(listener.Close(), loadErr, hostErr); err != nil {
 		return nil, err

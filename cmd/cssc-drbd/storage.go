@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"regexp"
 	"strings"
@@ -108,16 +107,16 @@ func (s *storage) checkTarget(ctx context.Context, size int64) error {
 func isSameDevice(a, b string) bool {
 	var first, second syscall.Stat_t
 
-	return syscall.Stat(a, &first) == nil && syscall.Stat(b, &second) == nil && first.Rdev == second.Rdev
+	return statDevice(a, &first) == nil && statDevice(b, &second) == nil && first.Rdev == second.Rdev
 }
 
 // hasVolatileCache is true also if the kernel does not tell. A partition has the queue of its disk.
 func hasVolatileCache(device string) bool {
 	var s syscall.Stat_t
-	if syscall.Stat(device, &s) != nil {
+	if statDevice(device, &s) != nil {
 		return true
 	}
-	folder := fmt.Sprintf("/sys/dev/block/%d:%d/", unix.Major(s.Rdev), unix.Minor(s.Rdev))
+	folder := rootDir + fmt.Sprintf("/sys/dev/block/%d:%d/", unix.Major(s.Rdev), unix.Minor(s.Rdev))
 	if mayExist(folder + "partition") {
 		folder += "../"
 	}
@@ -133,7 +132,7 @@ var devicePattern = regexp.MustCompile(`^/[\w/.:+@=,-]{1,126}$`)
 func openDevice(path string, flag int) (*os.File, int64, error) {
 	if info, err := os.Stat(path); err != nil {
 		return nil, 0, err
-	} else if info.Mode().Type() != fs.ModeDevice || !devicePattern.MatchString(path) {
+	} else if info.Mode().Type() != deviceMode || !devicePattern.MatchString(path) {
 		return nil, 0, fmt.Errorf("%.200q is not the plain, absolute path of a block device; see: lsblk --paths", path)
 	}
 	file, err := os.OpenFile(path, flag|os.O_EXCL, 0)

@@ -66,7 +66,7 @@ func decodeToken(text string) (t token, err error) {
 
 func deviceSize(minor int) (int64, error) {
 	const sectorSize = 512
-	text, err := os.ReadFile("/sys/block/drbd" + strconv.Itoa(minor) + "/size")
+	text, err := os.ReadFile(rootDir + "/sys/block/drbd" + strconv.Itoa(minor) + "/size")
 	if err != nil {
 		return 0, err
 	}

@@ -16,11 +16,11 @@ const (
 	ownProcess = "/proc/self"
 )
 
-func processPath(pid int) string { return "/proc/" + strconv.Itoa(pid) }
+func processPath(pid int) string { return rootDir + "/proc/" + strconv.Itoa(pid) }
 
 // processes returns all but this one.
 func processes() (pids []int) {
-	entries, _ := os.ReadDir("/proc") // the kernel refuses the demotion if a user is overlooked
+	entries, _ := os.ReadDir(rootDir + "/proc") // the kernel refuses the demotion if a user is overlooked
 	for _, entry := range entries {
 		if pid, err := strconv.Atoi(entry.Name()); err == nil && pid != os.Getpid() {
 			pids = append(pids, pid)

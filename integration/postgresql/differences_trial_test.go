@@ -115,7 +115,10 @@ func failOverWithoutRule(t *testing.T, d *database.Database, master, vice *lab.N
 	admitGuest(t, d, master)
 	awaitReport(t, d, master, vice, lacksGuest)
 	requireRefusal(t, master, "cssc switchover --yes", lacksGuest)
-	cutPowerOfMaster(t, d, master, vice)
+	master.PowerCut(t)
+	d.AwaitWrites("after the power cut")
+	master.Boot(t)
+	d.AwaitInSync(vice, master, true)
 	requireRefusal(t, master, askAsGuest, "no pg_hba.conf entry")
 	awaitBadStatus(t, master, "clients lack what the last primary had")
 	admitGuest(t, d, vice)
@@ -126,7 +129,9 @@ func failOverWithoutRule(t *testing.T, d *database.Database, master, vice *lab.N
 func lackRule(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	spare := thirdServer(d, master, vice)
 	d.Query(master, "create role guest login")
-	awaitGreen(t, master)
+	for _, node := range []*lab.Node{vice, spare} { // a difference that a server finds at its start counts at once
+		harness.AwaitSuccess(t, node, "test -s /var/lib/cssc-postgresql/primary.json")
+	}
 	admitGuest(t, d, master)
 	d.Hold(time.Minute, "a green status", func() bool { return isGreen(master) })
 	admitGuest(t, d, spare)

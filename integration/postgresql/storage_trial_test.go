@@ -70,7 +70,8 @@ func TestTrialPostgreSQLPoweroffWithAStuckSession(t *testing.T) {
 	t.Parallel()
 	playDatabaseCases(t, database.Config{Options: "--mode asynchronous"},
 		databaseCase{"stuck", func(t *testing.T, d *database.Database, master, vice *lab.Node) {
-			d.KeepOpen(master, `create temporary table t (a text); copy t from program 'trap "" TERM INT; sleep 600'`)
+			const stuck = `create temporary table t (a text); copy t from program 'trap "" TERM INT; sleep 600'`
+			master.Background(t, d.Client("psql", "-Xqc", stuck)...)
 			d.AwaitQuery(master, "select count(*) from pg_stat_progress_copy", "1")
 			master.Run(t, "systemctl", "poweroff")
 			d.AwaitQuery(vice, "select pg_is_in_recovery()", "f")

@@ -12,12 +12,10 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
 const (
-	componentPath = names.PostgreSQLDropIn
 	componentText = "# Written by cssc-postgresql(8).\n[[component]]\nname = \"" + mainUnit + "\"\nrestart_on_demote = true\n"
 
 	waitInterval = 100 * time.Millisecond

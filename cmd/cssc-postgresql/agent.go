@@ -18,6 +18,15 @@ import (
 // component names the registrations and the in-sync set.
 const component = "postgresql"
 
+// cluster is what the tasks need of the agent.
+type cluster interface {
+	Hosts() (self string, hosts map[string]replicated.Host)
+	HostOf(node string) replicated.Host
+	IsInSync(ctx context.Context) (bool, error)
+	AddInSync(ctx context.Context, term levels.Term, nodes ...levels.NodeID) error
+	RemoveInSync(ctx context.Context, term levels.Term, nodes ...levels.NodeID) error
+}
+
 // invoked is a call together with the invocation that its answer ends.
 type invoked struct {
 	replica.Called

@@ -26,9 +26,8 @@ import (
 
 const (
 	// The links lead to the spool by a path that is safe in a command. Archivers expect one within the data directory, where backups
-	// skip this one. The other serves while there are no data.
+	// skip this one. outerLink serves while there are no data.
 	innerLink     = "pg_stat_tmp/cssc_archive"
-	outerLink     = runDirectory + "/archive"
 	spoolInterval = time.Second
 	// spoolRetryDelay follows a failed command.
 	spoolRetryDelay = 5 * time.Second

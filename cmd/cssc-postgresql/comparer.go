@@ -17,7 +17,6 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/profile"
 	"github.com/cssc-ha/cssc/internal/base/lists"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -26,10 +25,7 @@ import (
 // only below the data directory, hence the link. The file itself is elsewhere, because this program must not wait for that disk.
 
 const (
-	ownProfilePath = runDirectory + "/profile.json"
-	profileLink    = "pg_stat_tmp/cssc_profile"
-	// primaryProfilePath outlasts a promotion, until the new primary lacks nothing that clients had.
-	primaryProfilePath = names.PostgreSQLStateDir + "/primary.json"
+	profileLink = "pg_stat_tmp/cssc_profile"
 
 	compareInterval = 5 * time.Second
 	// rolloutTime is how long a new difference fails no status, because the same change may be on its way to this node. It covers a minute

@@ -15,15 +15,11 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/textfile"
 	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
 const (
-	configPath   = names.PostgreSQLConfigDir + "/config.toml"
-	passwordPath = names.PostgreSQLConfigDir + "/password"
-
 	// minVersion is the first with pg_rewind --config-file and the role pg_checkpoint.
 	minVersion = 15
 	// slotSyncVersion is the first that copies logical slots to standbys.

@@ -124,4 +124,4 @@ func writeDropIns(name, text string) error {
 	return nil
 }
 
-func dropInPath(unit, name string) string { return "/etc/systemd/system/" + unit + ".d/" + name }
+func dropInPath(unit, name string) string { return unitDirectory + "/" + unit + ".d/" + name }

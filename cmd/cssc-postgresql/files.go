@@ -10,11 +10,9 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/internal/base/atomicfile"
-	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 const (
-	recordPath = names.PostgreSQLStateDir + "/record.json"
 	// copyIDName is a file in the data directory.
 	copyIDName = "cssc_copy_id"
 

@@ -13,17 +13,12 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
 )
 
-const (
-	// keptListPath lists the directories that may have the only copy of commits. It outlasts the record, which belongs to the data in use.
-	keptListPath = names.PostgreSQLStateDir + "/kept.json"
-	keptMark     = ".kept-"
-)
+const keptMark = ".kept-"
 
-// keptDirectory is an entry of that list.
+// keptDirectory is an entry of the list in keptListPath.
 type keptDirectory struct {
 	Path   string `json:"path"`
 	Reason string `json:"reason"`

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -63,7 +62,7 @@ func (s *setup) leave(ctx context.Context, i *installation) error {
 		}
 	}
 
-	return os.RemoveAll(names.PostgreSQLConfigDir)
+	return os.RemoveAll(filepath.Dir(configPath))
 }
 
 // undoSetup also drops the slots of a primary, which would keep its log for ever.

@@ -24,7 +24,6 @@ import (
 const (
 	// killedScope takes the killed processes that cannot end. They never run again, but in the unit they would keep the role here.
 	killedScope = "cssc-postgresql-killed.scope"
-	killedGroup = "/sys/fs/cgroup/system.slice/" + killedScope
 
 	// looksPerTimeout is how often within HangTimeout the processes of a silent server are looked at.
 	looksPerTimeout = 50

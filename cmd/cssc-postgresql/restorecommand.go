@@ -18,15 +18,11 @@ import (
 // archive_command can store another log under the name of the cluster's. So a standby restores only files that its primary no longer has.
 
 const (
-	// restoreScriptPath runs the user's restore_command for the values of %f, %p and %r. A reload changes the script, because only the
-	// command line overrides ALTER SYSTEM.
-	restoreScriptPath = runDirectory + "/restore_command"
-	restoreOnlyLog    = "restore_command=case %f in *.history) exit 1 ;; esac; set -- %f %p %r; . " + restoreScriptPath
+	// restoreOnlyLog is followed by restoreScriptPath.
+	restoreOnlyLog = "restore_command=case %f in *.history) exit 1 ;; esac; set -- %f %p %r; . "
 	// allSegments is above every name.
 	allSegments = "G"
 
-	// missedPath has a line for each file that the archive has failed to give since its last success.
-	missedPath = runDirectory + "/missed"
 	// missesOfLostFile is how often the server asks for one file in vain before it counts as lost. That takes 5 s by default.
 	missesOfLostFile = 10
 	// archiveTimeout is how long a new primary waits for an answer of the archive.

@@ -33,7 +33,7 @@ const (
 type server struct {
 	*installation
 
-	agent    *replicated.Agent
+	agent    cluster
 	auditor  *auditor
 	comparer *comparer
 	// onExit is called when all processes of a run have ended.
@@ -240,7 +240,7 @@ func (s *server) prepareStandby(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	args := []string{"-c", restoreOnlyLog}
+	args := []string{"-c", restoreOnlyLog + restoreScriptPath}
 	s.limits = map[string]int{}
 	for name, field := range matchedSettings() {
 		own, _ := strconv.Atoi(s.configuredValues[name])

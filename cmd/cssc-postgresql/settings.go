@@ -12,15 +12,10 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/internal/base/lists"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
 const (
-	runDirectory = names.PostgreSQLRunDir
-	// settingsPath is the server's main configuration file. It includes the user's.
-	settingsPath = runDirectory + "/postgresql.conf"
-	passfilePath = runDirectory + "/pgpass"
 	// autoConfigName is the file of ALTER SYSTEM.
 	autoConfigName = "postgresql.auto.conf"
 

@@ -23,8 +23,6 @@ import (
 
 const (
 	fileCheckInterval = 2 * time.Second
-	// reloadedPath is replaced by each reload, which may follow a change of any file.
-	reloadedPath = runDirectory + "/reloaded"
 
 	fileSettingsQuery = `select sourcefile, name, setting, applied from pg_file_settings order by seqno`
 	loadedQuery       = `select current_setting('synchronous_standby_names'), current_setting('primary_conninfo'),

@@ -184,3 +184,16 @@ func TestUnitOfASpareStartsNoPrimary(t *testing.T) {
 		n.expect("starts a primary", last.Kind == replica.StartPrimary, !isSpare)
 	})
 }
+
+func TestStartForgetsTheLastRun(t *testing.T) {
+	n := newNode(t)
+	n.listen("n1")
+	n.must(n.connect(t.Context()))
+	n.risks.waitsForReplay = true
+	n.hasQueuedLog = true
+	n.waits = map[string]time.Time{}
+	n.files = userFiles{lastValid: new(""), isReplaced: true}
+	n.startServer(replica.Action{Kind: replica.StartPrimary})
+	n.expect("what remains", [4]bool{n.connection != nil, n.risks.waitsForReplay, n.hasQueuedLog, n.waits != nil}, [4]bool{})
+	n.expectText(n.read(settingsPath), "include "+quote(n.ConfigFile))
+}

@@ -110,7 +110,7 @@ func segment(timeline, file int) string { return fmt.Sprintf("%08X%016X", timeli
 // newNode returns a node with the data of a primary that was shut down at at(1, 3, 0x28).
 func newNode(t *testing.T) *testNode {
 	t.Helper()
-	root, err := os.MkdirTemp(filepath.Dir(launcher), "") // the path of a socket must be short
+	root, err := os.MkdirTemp(filepath.Dir(launcher), "") //nolint:usetesting // the path of a socket must be short
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,13 +10,11 @@ import (
 )
 
 // listenAsStandby connects to a local standby, whose state is its replayed and received positions, and whether it streams.
-func (n *testNode) listenAsStandby(state, timeline string) *fakeSQL {
+func (n *testNode) listenAsStandby(state, timeline string) {
 	local := n.listen("n1")
 	local.answer(stateQuery, "t|"+state+"|||||||")
 	local.answer("IDENTIFY_SYSTEM", "7|"+timeline+"|0/0")
 	n.must(n.connect(n.t.Context()))
-
-	return local
 }
 
 // listenAsPrimary starts the primary of term 5 on n2. It has the log files 5 and 6 of timeline 2.

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/dbusapi"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -190,10 +191,14 @@ func TestNoNodeLeavesWithTheOnlyCopy(t *testing.T) {
 	})
 }
 
-func TestLastNodeDropsOnlyTheSlotsOfTheCluster(t *testing.T) {
+func TestLastNodeDropsOnlyItsOwnSlotsAndCanRepeatTheLeave(t *testing.T) {
 	n := newNode(t)
 	n.touch("pg_replslot/cssc_n2/state", "pg_replslot/user/state")
-	n.must(n.undoSetup(t.Context(), true))
+	n.touch(configPath)
+	last := newSetup("n1", "n1")
+	last.client = &dbusapi.Client{} // it has no connection, so the set stays
+	n.expectError(last.leave(t.Context(), n.installation), dbusapi.ErrNoBus.Error())
+	n.expect("keeps its configuration", n.has(configPath), true)
 	n.expect("the slots", n.list("pg_replslot"), "user")
 }
 

@@ -17,6 +17,10 @@ func TestARemovalKeepsTheDataAndEndsOnTheMaster(t *testing.T) {
 	listed := func(n *node) {
 		n.write(rootDir+names.ConfigDir+"/"+names.DropInName+"/mount.toml", "[[service]]\nunit = '"+n.config.mountUnit()+"'\n")
 	}
+	stopAgent := func(n *node) {
+		_, err := n.agent.conn.ReleaseName(names.Bus)
+		n.must(err)
+	}
 	for name, c := range map[string]struct {
 		master    levels.NodeID
 		members   string
@@ -25,7 +29,7 @@ func TestARemovalKeepsTheDataAndEndsOnTheMaster(t *testing.T) {
 	}{
 		"a standby":            {"n2", "n1 n2", nil, reloading, ""},
 		"a listed mount":       {"n2", "n1 n2", listed, "cssc service remove --yes -- srv.mount; " + reloading, ""},
-		"a removed node":       {"n1", "n1", failing("systemctl is-active"), disabling, ""},
+		"a removed node":       {"n1", "n1", stopAgent, disabling, ""},
 		"the master":           {"n1", "n1", nil, reloading + "; agent DeleteInSync drbd-data 7", ""},
 		"the master too early": {"n1", "n1 n2", nil, "", "remove the disk there first"},
 		"a busy device":        {"n1", "n1", failing("drbdsetup down"), ending, "it is broken"},

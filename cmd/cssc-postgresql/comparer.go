@@ -37,7 +37,8 @@ const (
     select distinct on (1) lower(f.name) as name, case source when 'configuration file' then s.setting else f.setting end as value, boot_val
     from pg_file_settings f left join pg_settings s on lower(s.name) = lower(f.name) where f.name is not null order by 1, seqno desc) last
   where value is distinct from boot_val and value <> '(disabled)'
-union all select 'map', concat_ws(' ', map_name, sys_name, pg_username), '', '', '', '', '', '' from pg_ident_file_mappings where error is null
+union all select 'map', concat_ws(' ', map_name, sys_name, pg_username), '', '', '', '', '', ''
+  from pg_ident_file_mappings where error is null
 union all (select 'rule', type, db, who, address, netmask, auth_method, hashtext(options::text)::text
   from pg_hba_file_rules() with ordinality r, unnest(database) db, unnest(user_name) who where who <> 'cssc' order by ordinality, db, who)`
 	primaryProfileQuery = `select encode(pg_read_binary_file('` + profileLink + `', 0, 16000000, true), 'hex')`

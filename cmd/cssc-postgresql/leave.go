@@ -68,8 +68,10 @@ func (s *setup) leave(ctx context.Context, i *installation) error {
 // undoSetup also drops the slots of a primary, which would keep its log for ever.
 func (i *installation) undoSetup(ctx context.Context, isPrimary bool) error {
 	rules, _ := i.configured(ctx, "hba_file") // the data may be gone
-	err := i.owner.do(func() error {
-		_, err := editFile(rules, withoutAccessRules)
+	err := i.owner.do(func() (err error) {
+		if rules != "" {
+			_, err = editFile(rules, withoutAccessRules)
+		}
 		slots, _ := filepath.Glob(i.path("pg_replslot", slotPrefix+"*"))
 		for _, slot := range slots {
 			if isPrimary {

@@ -23,7 +23,8 @@ func main() {
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	root := &cobra.Command{Use: "cssc-postgresql", Short: "Run PostgreSQL with standbys in a cssc cluster; see cssc-postgresql(8)"}
-	root.AddCommand(initCommand(), joinCommand(), leaveCommand(), adoptCommand(), copyCommand(), tokenCommand(), reloadCommand(), serveCommand())
+	root.AddCommand(initCommand(), joinCommand(), leaveCommand(), adoptCommand(), copyCommand(), tokenCommand(), reloadCommand(),
+		serveCommand())
 
 	return replicated.Execute(ctx, root, args, stdout, stderr)
 }

@@ -191,6 +191,14 @@ func TestNoNodeLeavesWithTheOnlyCopy(t *testing.T) {
 	})
 }
 
+func TestNodeWithoutDataCanLeave(t *testing.T) {
+	n := newNode(t)
+	n.touch(configPath)
+	n.program("postgres", "exit 2")
+	n.expectError(newSetup("n2", "n2").leave(t.Context(), n.installation), "")
+	n.expect("keeps its configuration", n.has(configPath), false)
+}
+
 func TestLastNodeDropsOnlyItsOwnSlotsAndCanRepeatTheLeave(t *testing.T) {
 	n := newNode(t)
 	n.touch("pg_replslot/cssc_n2/state", "pg_replslot/user/state")

@@ -137,9 +137,10 @@ func lackRule(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	admitGuest(t, d, spare)
 	awaitBadStatus(t, master, "refuses a switchover to "+vice.Name)
 	harness.AwaitSuccess(t, master, "cssc status | grep ' vice="+spare.Name+" '")
-	d.Settle("with the other vice")
+	harness.AwaitSuccess(t, spare, "systemctl is-active "+database.Unit+" && cssc insync list | grep '"+spare.Name+".yes.*streaming'")
 	master.PowerCut(t)
 	d.AwaitWrites("after the power cut")
 	vice.Run(t, "sh", "-c", askAsGuest)
+	admitGuest(t, d, vice)
 	master.Boot(t)
 }

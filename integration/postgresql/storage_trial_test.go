@@ -76,7 +76,7 @@ func TestTrialPostgreSQLPoweroffWithAStuckSession(t *testing.T) {
 			master.Run(t, "systemctl", "poweroff")
 			d.AwaitQuery(vice, "select pg_is_in_recovery()", "f")
 			d.AwaitWrites("after the poweroff")
-			awaitReboot(t, master, rebootLimit)
+			master.WaitExitWithin(t, rebootLimit)
 			master.Boot(t)
 			d.RemoveKept(master)
 		}})

@@ -1,3 +1,4 @@
+//nolint:dupword // pg_hba.conf repeats "all"
 package profile_test
 
 import (

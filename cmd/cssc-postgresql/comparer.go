@@ -32,10 +32,11 @@ const (
 	// and an audit.
 	rolloutTime = 100 * time.Second
 
-	// This program's session overrides some settings, so their files tell.
+	// This program's session overrides some settings, so their files tell. An unknown name is an error, which the audit reports.
 	profileQuery = `select 'setting', name, value, '', '', '', '', '' from (
     select distinct on (1) lower(f.name) as name, case source when 'configuration file' then s.setting else f.setting end as value, boot_val
-    from pg_file_settings f left join pg_settings s on lower(s.name) = lower(f.name) where f.name is not null order by 1, seqno desc) last
+    from pg_file_settings f left join pg_settings s on lower(s.name) = lower(f.name)
+    where s.name is not null or f.name like '%.%' order by 1, seqno desc) last
   where value is distinct from boot_val and value <> '(disabled)'
 union all select 'map', concat_ws(' ', map_name, sys_name, pg_username), '', '', '', '', '', ''
   from pg_ident_file_mappings where error is null

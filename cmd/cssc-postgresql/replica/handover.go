@@ -25,9 +25,9 @@ type handover struct {
 	// required is what the successor must replay before the primary stops, or 0 until the checkpoint has ended.
 	required   LSN
 	requiredAt time.Duration
-	// hasContacted is set once the successor was asked as it will be after the stop. contactFailure is the error of that.
-	hasContacted   bool
-	contactFailure string
+	// After hasReplayed, the successor is asked as it will be after the stop. A question to a lost one would hold up its removal.
+	hasReplayed, hasContacted bool
+	contactFailure            string
 	// successor is set once it has passed both tests.
 	successor string
 	// isFinal means that a healthy primary stops and cannot start again, so that only the set can keep a standby from taking over.
@@ -67,9 +67,11 @@ func (m *Machine) prepareHandover() {
 		m.answer("")
 	case h.contactFailure != "":
 		refuse(" admits no new connection: " + h.contactFailure)
-	case h.required == 0, !h.hasContacted:
+	case h.required == 0:
 		h.holdUntil = m.now + holdTimeout
 	case isArchiving && !m.isDue(h.requiredAt+handoverTimeout):
+	case p.isConnected && p.Replayed >= h.required && !h.hasContacted:
+		h.hasReplayed = true
 	case p.isConnected && p.Replayed >= h.required:
 		h.successor = name
 		m.answer("")

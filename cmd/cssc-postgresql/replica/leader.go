@@ -263,7 +263,7 @@ func (m *Machine) replicate() {
 	switch {
 	case m.mayRemove(lost):
 		m.remove(lost, "no connection, no progress or too much lag")
-	case m.call == CallPrepare && !m.handover.hasContacted:
+	case m.call == CallPrepare && m.handover.hasReplayed && !m.handover.hasContacted:
 		m.run(Action{Kind: Confirm, Node: m.view.Successor})
 	case len(proven) > 0:
 		l.peer(proven[0]).mayBeMember = true

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -38,6 +39,7 @@ const (
     from pg_file_settings f left join pg_settings s on lower(s.name) = lower(f.name)
     where s.name is not null or f.name like '%.%' order by 1, seqno desc) last
   where value is distinct from boot_val and value <> '(disabled)'
+union all select 'pending', lower(name), '', '', '', '', '', '' from pg_settings where pending_restart
 union all select 'map', concat_ws(' ', map_name, sys_name, pg_username), '', '', '', '', '', ''
   from pg_ident_file_mappings where error is null
 union all (select 'rule', type, db, who, address, netmask, auth_method, hashtext(options::text)::text
@@ -57,7 +59,7 @@ type comparer struct {
 	role   atomic.Pointer[serverRole]
 	result atomic.Pointer[comparison]
 
-	// severeSince has the beginning of each severe difference. It is nil before the first comparison.
+	// severeSince has the beginning of each severe difference.
 	severeSince map[string]time.Time
 	logged      []string
 }
@@ -143,12 +145,8 @@ func (c *comparer) describe(found profile.Differences, isPrimary bool, now time.
 	since := map[string]time.Time{}
 	isNew := true
 	for _, text := range found.Severe {
-		begin, isKnown := c.severeSince[text]
-		if !isKnown && c.severeSince != nil {
-			begin = now
-		}
-		since[text] = begin
-		isNew = isNew && now.Sub(begin) < rolloutTime
+		since[text] = cmp.Or(c.severeSince[text], now)
+		isNew = isNew && now.Sub(since[text]) < rolloutTime
 	}
 	c.severeSince = since
 	result.obstacle = summarize(found.Severe)
@@ -188,6 +186,8 @@ func (c *comparer) readProfile(ctx context.Context) (*profile.Profile, error) {
 		switch row[0] {
 		case "setting":
 			own.Settings[row[1]] = row[2]
+		case "pending":
+			own.Pending = append(own.Pending, row[1])
 		case "map":
 			own.Maps = lists.AppendNew(own.Maps, row[1])
 		default:

@@ -17,7 +17,7 @@ func TestOnlyANewDifferenceIsAWarning(t *testing.T) {
 		severe, want string
 		isPrimary    bool
 	}{
-		{0, "a", "a", false}, // it was there at the start
+		{0, "a", "warning: a", false}, // a rollout may restart the server
 		{time.Second, "", "", false},
 		{2 * time.Second, "a", "warning: a", false},
 		{time.Minute, "a", "warning: a", false},
@@ -39,6 +39,8 @@ func TestLogIsLostOnlyAfterRepeatedMissesOfOneFile(t *testing.T) {
 		want           bool
 	}{
 		"lost":                {strings.Repeat(next+file, missesOfLostFile), oldest, true},
+		"archive is down":     {strings.Repeat(strings.TrimSpace(file)+"?\n", missesOfLostArchive-1), oldest, false},
+		"archive is lost":     {strings.Repeat(strings.TrimSpace(file)+"?\n", missesOfLostArchive), oldest, true},
 		"too few":             {strings.Repeat(next+file, missesOfLostFile-1), oldest, false},
 		"the primary has it":  {strings.Repeat(file, missesOfLostFile), "0000000000000005", false},
 		"history of a branch": {strings.Repeat("00000002.history\n", missesOfLostFile), oldest, false},

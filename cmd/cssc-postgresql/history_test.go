@@ -154,7 +154,7 @@ func TestStandbyRestoresNoHistoryAndCountsItsMisses(t *testing.T) {
 	n := newNode(t)
 	archive := n.restoreFromArchive()
 	n.touch(archive+segment(1, 2), archive+segment(1, 5), archive+"00000002.history")
-	n.must(n.limitRestore(segment(1, 5)[timelineDigits:]))
+	n.must(n.limitRestore(segment(1, 5)[timelineDigits:], ""))
 	n.must(n.loadRestoreCommand(t.Context()))
 	args, err := n.prepareStandby(t.Context())
 	n.must(err)

@@ -36,7 +36,7 @@ func leaveCommand() *cobra.Command {
 func (s *setup) leave(ctx context.Context, i *installation) error {
 	self := s.status.Node
 	isMember := slices.Contains(s.members(), self)
-	isLast := isMember && len(s.members()) == 1
+	isLast := isMember && (len(s.members()) == 1 || s.status.Master == self && !s.hasStandby())
 	if isMember && !isLast && s.status.Master == self {
 		return fmt.Errorf("%s runs the primary, and a standby is in sync; first run this on each standby, or switch over", self)
 	}
@@ -63,6 +63,13 @@ func (s *setup) leave(ctx context.Context, i *installation) error {
 	}
 
 	return os.RemoveAll(filepath.Dir(configPath))
+}
+
+// hasStandby reports whether another member runs. The strict mode keeps the last one in the set after it has left.
+func (s *setup) hasStandby() bool {
+	return slices.ContainsFunc(s.status.ReplicationOf(component).Replicas, func(r levels.ReplicaView) bool {
+		return r.InSync && r.Node != s.status.Node && !r.IsSilent
+	})
 }
 
 // undoSetup also drops the slots of a primary, which would keep its log for ever.

@@ -338,7 +338,7 @@ func (i *installation) barrier(ctx context.Context, settings replica.Settings) (
 // promote does what pg_ctl does, which needs no session. A standby that may lack commits takes them from the archive first.
 func (s *server) promote(ctx context.Context, task *replica.Action) error {
 	if task.MayLackCommits && s.archiveContinuesLog(ctx) {
-		if err := s.limitRestore(allSegments); err != nil {
+		if err := s.limitRestore(allSegments, ""); err != nil {
 			s.log.WarnContext(ctx, "cannot replay the archive before the promotion", "error", err)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -126,7 +127,9 @@ func (s *server) probe(ctx context.Context, node string) (replica.Source, error)
 	missed, _ := os.ReadFile(missedPath) // there is none before the first start
 	source.IsLogLost = isLogLost(string(missed), name)
 
-	return source, s.limitRestore(name)
+	rows, _ = s.askRemote(ctx, node, "select last_archived_wal from pg_stat_archiver") // without one, each miss counts
+
+	return source, s.limitRestore(name, strings.Join(slices.Concat(rows...), ""))
 }
 
 // oldestSegment returns the file from which the primary has its log without a gap, from the rows of segmentsQuery. An older file may be

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/base/shell"
 )
 
 // A standby prefers a file of the archive to its own, and replaces that. But a copy of the database that somebody has started with the same
@@ -23,8 +24,11 @@ const (
 	// allSegments is above every name.
 	allSegments = "G"
 
-	// missesOfLostFile is how often the server asks for one file in vain before it counts as lost. That takes 5 s by default.
-	missesOfLostFile = 10
+	// missesOfLostFile is how often the server asks a working archive for one file in vain before it counts as lost. That takes 5 s by
+	// default. missesOfLostArchive, half an hour, ends the wait for one that gives nothing, because the cluster has no standby meanwhile.
+	missesOfLostFile, missesOfLostArchive = 10, 3600
+	// unanswered follows the name of a file for which the archive may have been down.
+	unanswered = "?"
 	// archiveTimeout is how long a new primary waits for an answer of the archive.
 	archiveTimeout = 5 * time.Second
 )
@@ -34,24 +38,42 @@ type restoreRule struct {
 	command string
 	// limit is the first file that it must not restore, without the timeline. The empty one allows none.
 	limit string
+	// archived is a file that the archive must have, or empty. A command fails alike if a file is missing and if the archive is down.
+	archived string
 }
 
-// script replaces the placeholders as the server does, also between quotes. A fourth argument lifts the limit.
+// script replaces the placeholders as the server does, also between quotes. A fourth argument lifts the limit. Each failure has the
+// status 1, because one above 125, as from ssh, would end the server.
 func (r restoreRule) script() string {
 	command := strings.NewReplacer("'", `'\''`, "%f", `'"$1"'`, "%p", `'"$2"'`, "%r", `'"$3"'`, "%%", "%").Replace(cmp.Or(r.command, "exit 1"))
 
-	return `test $# = 4 || test "${1#????????}" \< '` + r.limit + "' || exit 1\n" +
-		"(eval '" + command + `') || { status=$?; echo "$1" >>` + missedPath + "; exit $status; }\n" +
-		"true >" + missedPath + " || true\n"
+	control := "true"
+	if r.command != "" && r.archived != "" {
+		control = "cssc_fetch " + shell.Quote(r.archived) + ` "$2" "$3" && rm -f "$2"`
+	}
+
+	return fmt.Sprintf(`cssc_fetch() (eval '%s')
+test $# = 4 && { cssc_fetch "$1" "$2" "$3"; exit; }
+test "${1#????????}" \< '%s' || exit 1
+cssc_fetch "$@" && { true >%[3]s; exit 0; }
+%[4]s || set -- "$1%[5]s"
+echo "$1" >>%[3]s
+exit 1
+`, command, r.limit, missedPath, control, unanswered)
 }
 
 // isLogLost reports whether the server keeps asking the archive in vain for a file below the oldest one of the primary. It asks again only
 // after it has also looked in its own log. A replay that merely stands still may wait for anything.
 func isLogLost(missed, oldest string) bool {
 	counts := map[string]int{}
-	for name := range strings.FieldsSeq(missed) {
-		counts[name]++
-		if counts[name] >= missesOfLostFile && isSegment(name) && name[timelineDigits:] < oldest {
+	for line := range strings.FieldsSeq(missed) {
+		counts[line]++
+		name, isUnanswered := strings.CutSuffix(line, unanswered)
+		needed := missesOfLostFile
+		if isUnanswered {
+			needed = missesOfLostArchive
+		}
+		if counts[line] >= needed && isSegment(name) && name[timelineDigits:] < oldest {
 			return true
 		}
 	}
@@ -68,15 +90,15 @@ func (s *server) loadRestoreCommand(ctx context.Context) error {
 		return err
 	}
 
-	return s.setRestoreRule(restoreRule{command, s.restore.limit})
+	return s.setRestoreRule(restoreRule{command, s.restore.limit, s.restore.archived})
 }
 
-func (s *server) limitRestore(limit string) error {
-	if limit == s.restore.limit {
-		return nil
+func (s *server) limitRestore(limit, archived string) error {
+	if rule := (restoreRule{s.restore.command, limit, archived}); rule != s.restore {
+		return s.setRestoreRule(rule)
 	}
 
-	return s.setRestoreRule(restoreRule{s.restore.command, limit})
+	return nil
 }
 
 func (s *server) setRestoreRule(rule restoreRule) error {

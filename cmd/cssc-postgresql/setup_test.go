@@ -191,6 +191,14 @@ func TestNoNodeLeavesWithTheOnlyCopy(t *testing.T) {
 	})
 }
 
+func TestStrictMasterLeavesAfterItsStandby(t *testing.T) {
+	n := newNode(t)
+	last := newSetup("n1", "n1", "n2")
+	last.status.Replication[0].Replicas[1].IsSilent = true
+	last.client = &dbusapi.Client{}
+	n.expectError(last.leave(t.Context(), n.installation), dbusapi.ErrNoBus.Error()) // it has come to the deletion of the set
+}
+
 func TestNodeWithoutDataCanLeave(t *testing.T) {
 	n := newNode(t)
 	n.touch(configPath)

@@ -9,7 +9,7 @@ import (
 
 func TestRestoreScriptReplacesLikeTheServer(t *testing.T) {
 	t.Parallel()
-	script := restoreRule{`printf '%%s|' '%f' "%p" %r 'it'\''s' %%f`, "z"}.script()
+	script := restoreRule{command: `printf '%%s|' '%f' "%p" %r 'it'\''s' %%f`, limit: "z"}.script()
 	text, err := exec.CommandContext(t.Context(), "sh", "-c", script, "sh", "name", "pg_wal/file", "first").Output()
 	if want := "name|pg_wal/file|first|it's|%f|"; string(text) != want || err != nil {
 		t.Errorf("got %q and %v, want %q", text, err, want)
@@ -19,7 +19,7 @@ func TestRestoreScriptReplacesLikeTheServer(t *testing.T) {
 func TestRestoreScriptObeysItsLimit(t *testing.T) {
 	t.Parallel()
 	for limit, isAllowed := range map[string]bool{"": false, "0000000100000009": false, "000000010000000A": true, allSegments: true} {
-		script := restoreRule{"true", limit}.script()
+		script := restoreRule{command: "true", limit: limit}.script()
 		err := exec.CommandContext(t.Context(), "sh", "-c", script, "sh", "000000FF0000000100000009", "file", "first").Run()
 		if (err == nil) != isAllowed {
 			t.Errorf("below %q: got %v, want it allowed: %t", limit, err, isAllowed)
@@ -47,5 +47,15 @@ func TestOldestSegmentIgnoresFilesBeforeAGap(t *testing.T) {
 	}
 	if name, start := oldestSegment(rows, 0x101000028); name != "00000000000000FF" || start != 0xFF000000 {
 		t.Errorf("got %s at %X", name, start)
+	}
+}
+
+func TestMissCountsOnlyIfTheArchiveGivesAnotherFile(t *testing.T) {
+	for command, want := range map[string]string{"test %f = last": "wanted\n", "exit 1": "wanted?\n", "exit 255": "wanted?\n"} {
+		n := newNode(t)
+		n.write(missedPath, "")
+		script := exec.Command("/bin/sh", "-c", restoreRule{command, "z", "last"}.script(), "sh", "wanted", n.path("restored"), "0")
+		n.expectError(script.Run(), "exit status 1")
+		n.expect("the misses of "+command, n.read(missedPath), want)
 	}
 }

@@ -42,7 +42,8 @@ All commands need root. *init*, *join* and *leave* can be repeated after an inte
 	of the same database is restarted and stays in use. Another database is moved to _DIRECTORY_.kept-_TIME_.
 
 *leave*
-	Undoes *init* or *join*, and keeps the data. Run it on each standby, and then on the master. There it deletes the in-sync set, and
+	Undoes *init* or *join*, and keeps the data. Run it on each standby, and then on the master; in the strict mode, commits wait in
+	between. On the master it deletes the in-sync set, and
 	starts the database in the distribution's unit; postgresql.conf gets listen_addresses = '\*' unless it has that setting.
 	On any other node, also one without an agent, that unit stays disabled, because the data
 	become outdated. To start them all the same, delete standby.signal, and enable that unit; on Debian, write _auto_ to start.conf.
@@ -191,14 +192,16 @@ the plan of a switchover name each difference, but no value, since that may be a
   only the primary rejects;
 - a library that a database needs, and another version of a collation, as from another C library. Finding these takes up to 30 s for every
   ten databases;
-- a weaker ssl, ssl_ca_file, listen_addresses, wal_level, archive_mode, archive_command, synchronous_commit or *mode*, and
+- a library that only the primary preloads, and listen_addresses without the primary's '\*';
+- a weaker ssl, ssl_ca_file, wal_level, archive_mode, archive_command, synchronous_commit or *mode*, and
   default_transaction_read_only.
 
 Such a difference refuses a switchover without *--force*. *cssc status --check* fails when it has lasted for 100 s, so that a change may
 reach the nodes a minute apart. A failover prefers another standby, but otherwise goes ahead. The new primary then reports what its clients
 lack, until you add that or delete /var/lib/cssc-postgresql/primary.json.
 
-Any other setting that differs is only named, except for paths. A server of 0.7 is not compared.
+A rule for a group or a host name may match any client, for all that cssc knows. A rule may name the other server on each side. Any other
+setting that differs is only named, except for paths. A server of 0.7 is not compared.
 
 # FAULTS
 
@@ -256,7 +259,8 @@ servers are in sync.
 	The standby catches up from its replication slot, which keeps up to max_slot_wal_keep_size. So that it cannot fill the primary's
 	disk, the slot keeps the log only while a tenth of the file system is free (at least 128 MB, at most 2 GB). If the master has
 	changed while the standby was out of sync, only wal_keep_size applies. A standby that has missed more uses restore_command, however
-	slow that is. It makes a new copy only when it has asked ten times in vain for one file.
+	slow that is. It makes a new copy when the archive lacks a file although it gives the one that the primary has archived last, or
+	when it has given nothing for half an hour.
 
 *You restore a standby from a backup*
 	Stop its unit, restore the backup with standby.signal, as *pgbackrest --type=standby* does, and start the unit. The standby continues

@@ -88,7 +88,7 @@ func differInCollation(t *testing.T, d *database.Database, master, vice *lab.Nod
 	d.Query(master, "create database sorted template template0 encoding 'UTF8' locale 'xx_XX.utf8'")
 	repair := addLine(t, vice, settingsFile(d, "environment"), "LD_PRELOAD = '/lab/version.so'")
 	vice.Run(t, "systemctl", "restart", database.Unit)
-	awaitBadStatus(t, master, "of the collation xx_XX.utf8, but this machine has 2.99")
+	awaitReport(t, d, master, vice, "of the collation xx_XX.utf8, but this machine has 2.99")
 	d.AwaitInSync(master, vice, true)
 	requireRefusal(t, master, "cssc switchover --yes", "collation")
 	repair()
@@ -129,10 +129,9 @@ func failOverWithoutRule(t *testing.T, d *database.Database, master, vice *lab.N
 func lackRule(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	spare := thirdServer(d, master, vice)
 	d.Query(master, "create role guest login")
-	for _, node := range []*lab.Node{vice, spare} { // a difference that a server finds at its start counts at once
-		harness.AwaitSuccess(t, node, "test -s /var/lib/cssc-postgresql/primary.json")
-	}
 	admitGuest(t, d, master)
+	spare.Run(t, "systemctl", "restart", "cssc-postgresql-spare")
+	d.Settle("after the restart")
 	d.Hold(time.Minute, "a green status", func() bool { return isGreen(master) })
 	admitGuest(t, d, spare)
 	awaitBadStatus(t, master, "refuses a switchover to "+vice.Name)

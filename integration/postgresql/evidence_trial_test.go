@@ -14,7 +14,7 @@ import (
 
 // TestTrialPostgreSQLCopiesOnEvidence
 //
-// Goal: a standby copies all data if its log exists nowhere, but not for a slow archive, a restored backup or a full disk.
+// Goal: a standby copies all data if its log exists nowhere, but not for a slow or absent archive, a restored backup or a full disk.
 func TestTrialPostgreSQLCopiesOnEvidence(t *testing.T) {
 	t.Parallel()
 	d := database.New(t, database.Config{Suite: lab.Trixie, Extra: lab.WithBackups})
@@ -25,16 +25,23 @@ func TestTrialPostgreSQLCopiesOnEvidence(t *testing.T) {
 	setUpArchive(t, d)
 	playCasesOn(t, d,
 		databaseCase{"slow-archive", returnToGap("sleep 6", 0)},
-		databaseCase{"lost-log", returnToGap(`case $1 in 0*) exit 1; esac`, 1)},
+		databaseCase{"refusing-archive", returnToGap(refuseForAWhile+"1", 0)},
+		databaseCase{"unreachable-archive", returnToGap(refuseForAWhile+"255", 0)},
+		databaseCase{"lost-log", returnToGap(`test "${1:-}" != "$(cat /lab/gap)" || exit 1`, 1)},
 		databaseCase{"restored-standby", restoreStandby},
 		databaseCase{"full-disk", rewindOnFullDisk},
 	)
 }
 
-// leaveGap makes the primary give up its present log file.
+// refuseForAWhile is a fault of the archive that lasts for 15 s. The exit status follows.
+const refuseForAWhile = `test -z "$(find /lab/archive-fault -newermt '15 seconds ago')" || exit `
+
+// leaveGap makes the primary give up its present log file, and the next one, whose name it writes to /lab/gap.
 func leaveGap(t *testing.T, d *database.Database, master *lab.Node) {
 	t.Helper()
+	d.Query(master, switchSegment)
 	first := d.Query(master, switchSegment)
+	master.Run(t, "sh", "-c", "echo $0 >/lab/gap", first)
 	lab.Eventually(t, harness.SettleLimit, "the deletion of "+first, func() error {
 		last := d.Query(master, switchSegment)
 		d.AwaitQuery(master, "checkpoint; select last_archived_wal >= '"+last+"' from pg_stat_archiver", "t")

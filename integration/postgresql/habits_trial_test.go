@@ -36,7 +36,7 @@ func useFamiliarCommands(t *testing.T, d *database.Database, master, _ *lab.Node
 	for _, verb := range []string{"stop", "restart"} {
 		requireRefusal(t, master, "cssc service "+verb+" cssc-postgresql", "systemctl restart cssc-postgresql.service")
 	}
-	master.Run(t, "sh", "-c", "cssc service add postgresql --dry-run | grep 'already runs this as cssc-postgresql'")
+	requireRefusal(t, master, "cssc service add postgresql --dry-run", "already runs this as cssc-postgresql")
 }
 
 // runLongReport holds up the replay for three times max_read_lag.

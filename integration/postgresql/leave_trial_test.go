@@ -15,7 +15,7 @@ import (
 // Goal: a new machine is told to join. After the end of the replication, the master's database starts at boot, and a standby's does not.
 func TestTrialPostgreSQLInAndOut(t *testing.T) {
 	t.Parallel()
-	d := database.New(t, database.Config{Suite: lab.Trixie})
+	d := database.New(t, database.Config{Suite: lab.Trixie, Options: "--mode strict"})
 	master, vice := d.Settle("at the beginning")
 	requireRefusal(t, master, "cssc-postgresql leave", "first run this on each standby")
 	vice.Run(t, "cssc-postgresql", "leave")
@@ -25,8 +25,7 @@ func TestTrialPostgreSQLInAndOut(t *testing.T) {
 	d.Settle("after the join")
 
 	vice.Run(t, "cssc-postgresql", "leave")
-	d.AwaitInSync(master, vice, false)
-	master.Run(t, "cssc-postgresql", "leave")
+	harness.AwaitSuccess(t, master, "cssc-postgresql leave")
 	d.AwaitQuery(master, "select count(*) from pg_replication_slots", "0")
 	harness.AwaitSuccess(t, master, "cssc status --check")
 	for _, node := range d.Servers {

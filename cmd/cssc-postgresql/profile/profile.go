@@ -5,6 +5,7 @@ package profile
 import (
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -18,6 +19,8 @@ type Profile struct {
 	Address string `json:"address"`
 	// Settings are those of its files that differ from PostgreSQL's defaults, by their lowercase names.
 	Settings map[string]string `json:"settings"`
+	// Pending are the settings that its next start changes.
+	Pending []string `json:"pending"`
 	// Rules are those of pg_hba.conf in their order, and Maps the lines of pg_ident.conf.
 	Rules []Rule   `json:"rules"`
 	Maps  []string `json:"maps"`
@@ -46,8 +49,8 @@ func Compare(own, primary *Profile) (found Differences) {
 }
 
 // lacking returns what the first list lacks of the second.
-func lacking(list, wanted []string) []string {
-	return lists.Filter(wanted, func(item string) bool { return !slices.Contains(list, item) })
+func lacking[T comparable](list, wanted []T) []T {
+	return lists.Filter(wanted, func(item T) bool { return !slices.Contains(list, item) })
 }
 
 func (d *Differences) addSettings(own, primary *Profile) {
@@ -57,7 +60,8 @@ func (d *Differences) addSettings(own, primary *Profile) {
 		wanted := primary.Settings[name]
 		shown := strings.TrimPrefix(name, "cssc.")
 		switch {
-		case isSound(name, wanted) && !isSound(name, value):
+		case slices.Contains(primary.Pending, name): // a standby restarts first
+		case len(lacking(benefits(name, value), benefits(name, wanted))) > 0:
 			d.Severe = append(d.Severe, fmt.Sprintf("the setting %s differs from that of %s (set it as there)", shown, primary.Node))
 		case value == wanted, isOfNode(name):
 		case name == "archive_command" && wanted == "": // a handover holds the archive
@@ -71,7 +75,24 @@ func (d *Differences) addSettings(own, primary *Profile) {
 	}
 }
 
-// isSound reports whether the value of a setting admits all clients and protects all data that another value would. The default is "".
+// benefits returns a word for each thing by which the value of a setting admits clients or protects data. The default is "".
+func benefits(name, value string) []string {
+	entries := strings.FieldsFunc(value, func(r rune) bool { return r == ',' || r == ' ' || r == '"' })
+	switch {
+	case strings.HasSuffix(name, "_preload_libraries"):
+		return lists.Map(entries, path.Base)
+	case name == "listen_addresses" && len(lacking(entries, []string{"*", "0.0.0.0"})) < 2:
+		return []string{"remote", "virtual"} // a server binds only the addresses that exist at its start
+	case name == "listen_addresses" && len(lacking([]string{"localhost", "127.0.0.1", "::1"}, entries)) > 0:
+		return []string{"remote"}
+	case isSound(name, value):
+		return []string{name}
+	default:
+		return nil
+	}
+}
+
+// isSound reports whether the value of a setting is the safer of two.
 func isSound(name, value string) bool {
 	switch name {
 	case "ssl", "ssl_ca_file", "archive_mode", "archive_command":
@@ -84,10 +105,8 @@ func isSound(name, value string) bool {
 		return value != "asynchronous"
 	case "synchronous_commit":
 		return !IsUnprotected(strings.ToLower(value))
-	case "listen_addresses":
-		return len(lacking([]string{"localhost", "127.0.0.1", "::1"}, strings.Fields(strings.ReplaceAll(value, ",", " ")))) > 0
 	default:
-		return true
+		return false
 	}
 }
 

@@ -74,7 +74,9 @@ func (f *Feature) checkData(ctx context.Context, group configchange.Group, effec
 		case slices.Contains(next.ScriptedUnits(), unit):
 			return fmt.Errorf(hasDataRefusal, levels.ErrRefused, unit, file, stateByCheck)
 		case next.Levels.Components[unit].OnFailure != levels.PolicyContinue:
-			return fmt.Errorf(hasDataRefusal, levels.ErrRefused, unit, file, stateByKey)
+			effect, _ := lists.Find(effects, func(effect serviceEffect) bool { return effect.Unit == unit }) // an adapter may run it already
+
+			return fmt.Errorf(hasDataRefusal, levels.ErrRefused, unit, file, strings.Join(append([]string{stateByKey}, effect.Warnings...), "; "))
 		}
 	}
 

@@ -15,7 +15,7 @@ import (
 // Goal: a new machine is told to join. After the end of the replication, the master's database starts at boot, and a standby's does not.
 func TestTrialPostgreSQLInAndOut(t *testing.T) {
 	t.Parallel()
-	d := database.New(t, database.Config{Suite: lab.Trixie, Options: "--mode strict"})
+	d := database.New(t, database.Config{Suite: lab.Trixie})
 	master, vice := d.Settle("at the beginning")
 	requireRefusal(t, master, "cssc-postgresql leave", "first run this on each standby")
 	vice.Run(t, "cssc-postgresql", "leave")
@@ -23,7 +23,20 @@ func TestTrialPostgreSQLInAndOut(t *testing.T) {
 	requireRefusal(t, master, "cssc switchover --yes", "join")
 	joinStandby(t, master, vice)
 	d.Settle("after the join")
+	leaveAll(t, d, master, vice)
+}
 
+// TestTrialPostgreSQLStrictEnd
+//
+// Goal: the replication ends also in the strict mode, in which the last standby never leaves the in-sync set.
+func TestTrialPostgreSQLStrictEnd(t *testing.T) {
+	t.Parallel()
+	d := database.New(t, database.Config{Suite: lab.Trixie, Options: "--mode strict"})
+	master, vice := d.Settle("at the beginning")
+	leaveAll(t, d, master, vice)
+}
+
+func leaveAll(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	vice.Run(t, "cssc-postgresql", "leave")
 	harness.AwaitSuccess(t, master, "cssc-postgresql leave")
 	d.AwaitQuery(master, "select count(*) from pg_replication_slots", "0")

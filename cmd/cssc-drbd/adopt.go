@@ -82,8 +82,11 @@ func (s *session) takeOver(ctx context.Context, c *config, mayOverwrite bool) er
 	if err != nil {
 		return err
 	}
+	if err = s.secure(r); err != nil {
+		return err
+	}
 	// The saved voter and the count of losses may be of another group.
-	if err = errors.Join(s.secure(r), atomicfile.Remove(c.Name.voterPath()), c.Name.markShared()); err != nil {
+	if err = errors.Join(atomicfile.Remove(c.Name.voterPath()), c.Name.markShared()); err != nil {
 		return err
 	}
 	if kernel.Disk != mirror.Diskless {

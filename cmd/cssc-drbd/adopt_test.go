@@ -71,6 +71,7 @@ func TestACopyThatMayBeWrongIsNotAdopted(t *testing.T) {
 		"allow-two-primaries no":       {"n1", "", primaryAlone, "", edited("allow-two-primaries no", "allow-two-primaries yes")},
 		"overlaps":                     {"n1", "", primaryAlone, "", addInnerDisk},
 		"drbd.service would connect":   {"n1", "", primaryAlone, "", func(n *node) { n.on("systemctl is-enabled", "") }},
+		"has more than the resource":   {"n1", "", primaryAlone, "", edited(`resource "data"`, "common {\n}\nresource data")},
 		"unknown format":               {"n2", "n2", unreadable, "--overwrite", nil},
 		"adopt it on the master first": {"n2", "", standbyInSync, "--overwrite", nil},
 		"its copy must stay":           {"n2", "n1 n2", standbyInSync, "--overwrite", nil},
@@ -82,12 +83,12 @@ func TestACopyThatMayBeWrongIsNotAdopted(t *testing.T) {
 			changed(showInSync)(n)
 			n.defineForeign()
 			n.setKernel(c.kernel)
-			n.mark("unshared")
+			n.mark("keep-peer unshared voter")
 			n.prepare(c.change)
 			_, err := n.run(adoptCommand(), "data --mount /srv "+c.flags)
 			n.wantError(err, want)
 			n.wantChanges()
-			n.wantMarks("unshared")
+			n.wantMarks("keep-peer unshared voter")
 			if strings.HasPrefix(n.read(n.config.Name.resourcePath()), writtenBy) {
 				t.Error("the definition has changed")
 			}

@@ -57,6 +57,6 @@ func shutDown(mount string, minor int) {
 	}
 	defer func() { _ = unix.Close(directory) }()
 	if isOnDevice(directory, "", minor) {
-		_ = unix.IoctlSetPointerInt(directory, shutdownRequest, withoutLogFlush)
+		_ = sysIoctlSet(directory, shutdownRequest, withoutLogFlush)
 	}
 }

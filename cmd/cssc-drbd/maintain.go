@@ -93,7 +93,7 @@ func growCommand() *cobra.Command {
 				return fmt.Errorf("%s must be mounted, and in sync on both nodes; see: cssc insync list", c.Name)
 			}
 			var before, after unix.Statfs_t // the resource grows by itself when both nodes attach a larger device
-			if err = unix.Statfs(c.Mount, &before); err != nil {
+			if err = sysStatfs(c.Mount, &before); err != nil {
 				return err
 			}
 			grow := []string{"resize2fs", devicePath(r.minor)}
@@ -102,7 +102,7 @@ func growCommand() *cobra.Command {
 			}
 			// A copy of the new space would take the peer out of the set. The file system reads nothing there that it has not written.
 			resize := drbdadm("--", "--assume-clean", "resize", c.Name.String()) // the front end knows only the options of DRBD 9
-			if err = cmp.Or(execute(ctx, resize, grow), unix.Statfs(c.Mount, &after)); err != nil {
+			if err = cmp.Or(execute(ctx, resize, grow), sysStatfs(c.Mount, &after)); err != nil {
 				return err
 			}
 			size, err := deviceSize(r.minor)

@@ -78,7 +78,7 @@ func setImmutable(mount string, isOn bool) (err error) {
 			err = fmt.Errorf("change the immutable flag of %s: %w", mount, err)
 		}
 	}()
-	parent, err := unix.OpenTree(unix.AT_FDCWD, filepath.Dir(mount), unix.OPEN_TREE_CLONE|unix.OPEN_TREE_CLOEXEC) // without its mounts
+	parent, err := sysOpenTree(unix.AT_FDCWD, filepath.Dir(mount), unix.OPEN_TREE_CLONE|unix.OPEN_TREE_CLOEXEC) // without its mounts
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func setImmutable(mount string, isOn bool) (err error) {
 		return err
 	}
 	defer func() { _ = unix.Close(directory) }()
-	flags, err := unix.IoctlGetUint32(directory, unix.FS_IOC_GETFLAGS)
+	flags, err := sysIoctlGet(directory, unix.FS_IOC_GETFLAGS)
 	if err != nil {
 		return err
 	}
@@ -97,5 +97,5 @@ func setImmutable(mount string, isOn bool) (err error) {
 		flags |= immutableFlag
 	}
 
-	return unix.IoctlSetPointerInt(directory, unix.FS_IOC_SETFLAGS, int(flags))
+	return sysIoctlSet(directory, unix.FS_IOC_SETFLAGS, int(flags))
 }

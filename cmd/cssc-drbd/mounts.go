@@ -54,7 +54,7 @@ type namespace struct {
 // findNamespaces returns the namespace of this process, and the others that have the file system. They include those that only a bind
 // mount keeps.
 func findNamespaces(minor int) (own namespace, others []namespace) {
-	const ownPath = ownProcess + "/ns/mnt"
+	ownPath := rootDir + ownProcess + "/ns/mnt"
 	byName := map[string]*namespace{}
 	for _, pid := range processes() {
 		if name, err := os.Readlink(processPath(pid) + "/ns/mnt"); err == nil { // else it has exited
@@ -62,7 +62,7 @@ func findNamespaces(minor int) (own namespace, others []namespace) {
 			byName[name].processes = append(byName[name].processes, pid)
 		}
 	}
-	all, _ := mountinfo.GetMounts(nil) // the kernel refuses the demotion if a mount is overlooked
+	all, _ := ownMounts(nil) // the kernel refuses the demotion if a mount is overlooked
 	for _, m := range all {
 		if strings.HasPrefix(m.Root, "mnt:[") && byName[m.Root] == nil {
 			byName[m.Root] = &namespace{path: m.Mountpoint}
@@ -81,7 +81,7 @@ func findNamespaces(minor int) (own namespace, others []namespace) {
 
 // readMounts does so from inside, because a process with another root directory sees only some of them.
 func (n *namespace) readMounts() (mounts []mount) {
-	proc, err := os.Open("/proc")
+	proc, err := os.Open(rootDir + "/proc")
 	if err != nil {
 		return nil
 	}
@@ -114,7 +114,7 @@ func (n *namespace) enter(work func() error) error {
 		}
 		file, err := os.Open(n.path)
 		if err == nil {
-			err = cmp.Or(unix.Unshare(unix.CLONE_FS), unix.Setns(int(file.Fd()), unix.CLONE_NEWNS), file.Close())
+			err = cmp.Or(sysUnshare(unix.CLONE_FS), sysSetns(int(file.Fd()), unix.CLONE_NEWNS), file.Close())
 		}
 		if err == nil {
 			err = work()
@@ -139,14 +139,14 @@ func (n *namespace) unmount(minor int, isWhole bool, flags int) error {
 		// An unmount below a recursive bind mount, such as of /dev in a chroot, would propagate to the original.
 		for _, m := range mounts {
 			if !isOf(m, minor) && isVisible(m) {
-				_ = unix.Mount("", m.Mountpoint, "", unix.MS_REC|unix.MS_PRIVATE, "") // it has gone meanwhile
+				_ = sysMount("", m.Mountpoint, "", unix.MS_REC|unix.MS_PRIVATE, "") // it has gone meanwhile
 			}
 		}
 		for _, m := range mounts {
 			if !isVisible(m) { // gone with another one, or hidden until a later attempt
 				continue
 			}
-			if failure := unix.Unmount(m.Mountpoint, unix.UMOUNT_NOFOLLOW|flags); failure != nil && err == nil {
+			if failure := sysUnmount(m.Mountpoint, unix.UMOUNT_NOFOLLOW|flags); failure != nil && err == nil {
 				err = fmt.Errorf("unmount %s: %w", m.Mountpoint, failure)
 			}
 		}
@@ -194,7 +194,7 @@ func syncAt(path string, minor int) bool {
 	}
 	defer func() { _ = unix.Close(directory) }()
 
-	return isOnDevice(directory, "", minor) && unix.Syncfs(directory) == nil
+	return isOnDevice(directory, "", minor) && sysSyncfs(directory) == nil
 }
 
 // isVisible reports whether its mount point leads to the mount. It does so too if the file system has failed, and cannot tell.

@@ -21,9 +21,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// connectLimit is how long a command waits for the replication link.
-const connectLimit = time.Minute
-
 // session is one run of a command that needs the agent.
 type session struct {
 	command *cobra.Command

@@ -33,7 +33,7 @@ func processes() (pids []int) {
 // statFile does not wait for the server of a network file system.
 func statFile(directory int, path string) (file unix.Statx_t, err error) {
 	const flags = unix.AT_EMPTY_PATH | unix.AT_STATX_DONT_SYNC | unix.AT_NO_AUTOMOUNT
-	err = unix.Statx(directory, path, flags, unix.STATX_TYPE|unix.STATX_MNT_ID, &file)
+	err = sysStatx(directory, path, flags, unix.STATX_TYPE|unix.STATX_MNT_ID, &file)
 
 	return file, err
 }
@@ -73,7 +73,7 @@ func findUsers(minor int, mounts []mount) []int {
 func send(signal unix.Signal, pids ...int) {
 	for _, pid := range pids {
 		if pid > 1 {
-			_ = unix.Kill(pid, signal) // it may have exited
+			_ = sysKill(pid, signal) // it may have exited
 		}
 	}
 }

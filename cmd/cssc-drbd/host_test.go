@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -15,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/moby/sys/mountinfo"
+
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 )
@@ -23,6 +26,7 @@ const (
 	// testMinor is that of no real device. Commands show it as N.
 	testMinor = 987654
 	diskSize  = 32 << 20
+	programs  = "drbdadm drbdsetup systemctl modprobe cssc findmnt wipefs blkid mkfs.ext4 e2fsck xfs_repair resize2fs xfs_growfs"
 
 	// States of the kernel: the connection, the roles, the disks, and whether the I/O runs or is suspended.
 	down           = ""
@@ -81,6 +85,12 @@ func newNode(t *testing.T) *node {
 
 		return nil
 	})
+	// No mistake may reach a real mount or file system.
+	swap(t, &ownMounts, func(mountinfo.FilterFunc) ([]mount, error) { return nil, nil })
+	swap(t, &sysSetns, func(int, int) error { return syscall.EPERM })
+	swap(t, &sysIoctlSet, func(file int, request uint, value int) error {
+		return n.record("ioctl %s %#x %#x", pathOf(file), request, value)
+	})
 	t.Setenv("PATH", root+"/bin")
 	t.Setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path="+root+"/no-bus")
 	t.Setenv("NOTIFY_SOCKET", "")
@@ -103,7 +113,7 @@ func (n *node) installPrograms() {
 		"[ -e '"+n.config.Name.permitPath()+"' ] && permit=' (permitted)' || permit=\n"+
 		"echo \"$line$permit\" >>'"+rootDir+"/calls'\n. '"+rootDir+"/rules'\n")
 	n.must(os.Chmod(script, 0o700))
-	for name := range strings.FieldsSeq("drbdadm drbdsetup systemctl modprobe cssc findmnt wipefs blkid mkfs.ext4 e2fsck xfs_repair") {
+	for name := range strings.FieldsSeq(programs) {
 		n.must(os.Symlink("script", rootDir+"/bin/"+name))
 	}
 	n.installRules()
@@ -251,9 +261,62 @@ func (n *node) changes() string {
 	text := queryPattern.ReplaceAllString(n.read(rootDir+"/calls"), "")
 	n.write(rootDir+"/calls", "")
 
-	return strings.NewReplacer(n.config.mountUnit(), "srv.mount", rootDir, "", strconv.Itoa(testMinor), "N", "\n", "; ").
-		Replace(strings.TrimSpace(text))
+	return strings.ReplaceAll(n.plain(strings.TrimSpace(text)), "\n", "; ")
 }
+
+// plain returns a text as it would be on a real node.
+func (n *node) plain(text string) string {
+	return strings.NewReplacer(n.config.mountUnit(), "srv.mount", rootDir, "", strconv.Itoa(testMinor), "N").Replace(text)
+}
+
+// record adds a system call to the changes.
+func (n *node) record(format string, args ...any) error {
+	file, err := os.OpenFile(rootDir+"/calls", os.O_WRONLY|os.O_APPEND|os.O_CREATE, privateMode)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(file, format+"\n", args...)
+
+	return errors.Join(err, file.Close())
+}
+
+// wantLines wants the whole of a text.
+func (n *node) wantLines(got string, want ...string) {
+	n.t.Helper()
+	if got = strings.TrimSuffix(n.plain(got), "\n"); got != strings.Join(want, "\n") {
+		n.t.Errorf("got\n%s\nwant\n%s", got, strings.Join(want, "\n"))
+	}
+}
+
+// wantFile wants the mode and the whole text of a file inside the node.
+func (n *node) wantFile(path string, mode fs.FileMode, want ...string) {
+	n.t.Helper()
+	info, err := os.Stat(rootDir + strings.Replace(path, "srv.mount", n.config.mountUnit(), 1))
+	n.must(err)
+	if info.Mode() != mode {
+		n.t.Errorf("%s has the mode %v, want %v", path, info.Mode(), mode)
+	}
+	n.wantLines(n.read(rootDir+filepath.Dir(path)+"/"+info.Name()), want...)
+}
+
+// obstruct puts a directory with a file in the place of a path, so that not even root can read, write or remove it.
+func (n *node) obstruct(path string) {
+	n.must(os.RemoveAll(path))
+	n.write(path+"/file", "")
+}
+
+// journal returns a logger that writes only the level, the message and the attributes.
+func journal(text *strings.Builder) *slog.Logger {
+	return slog.New(slog.NewTextHandler(text, &slog.HandlerOptions{ReplaceAttr: func(_ []string, attribute slog.Attr) slog.Attr {
+		if attribute.Key == slog.TimeKey {
+			return slog.Attr{}
+		}
+
+		return attribute
+	}}))
+}
+
+func textOf(err error) string { return cmp.Or(err, errors.New("")).Error() }
 
 func (n *node) wantChanges(want ...string) {
 	n.t.Helper()
@@ -273,7 +336,7 @@ func (n *node) wantText(got, want string) {
 // wantError wants a part of an error, or for "" none.
 func (n *node) wantError(err error, want string) {
 	n.t.Helper()
-	n.wantText(cmp.Or(err, errors.New("")).Error(), want)
+	n.wantText(textOf(err), want)
 }
 
 // prepare runs the optional part of a table's row.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -37,8 +38,15 @@ func (n *node) startUser(minor int, script string) func() syscall.Signal {
 }
 
 // release runs one on a clock of its own, and returns its duration.
-func (n *node) release(limit time.Duration) (took time.Duration, err error) {
+func (n *node) release(limit time.Duration) (time.Duration, error) {
+	return n.releaseBeside(limit, func() {})
+}
+
+func (n *node) releaseBeside(limit time.Duration, work func()) (took time.Duration, err error) {
 	synctest.Test(n.t, func(t *testing.T) {
+		var other sync.WaitGroup
+		defer other.Wait()
+		other.Go(work)
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
 		defer cancel()
 		start := time.Now()

@@ -171,13 +171,14 @@ func TestAReleaseUnmountsInEveryNamespace(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*fakeMounts)
 		want   []string
-		pauses time.Duration
+		pauses int
 	}{
 		"one mount": {func(f *fakeMounts) { f.start(firstPID, ownSpace) }, []string{syncing, unmounting}, 0},
 		"a user":    {func(f *fakeMounts) { f.startUser(firstPID) }, []string{ending, syncing, unmounting}, 1},
 		"a foreign mount": {
 			func(f *fakeMounts) { f.add(ownSpace, "31 30 other /srv/dev") },
-			[]string{syncing, "remount mnt:[1] /srv/dev 0x44000", "unmount mnt:[1] /srv/dev 0x8", unmounting}, 0,
+			[]string{syncing, "remount mnt:[1] /srv/dev 0x44000", "unmount mnt:[1] /srv/dev 0x8", unmounting},
+			0,
 		},
 		"a user of a foreign mount": {func(f *fakeMounts) {
 			f.add(ownSpace, "31 30 other /srv/dev")
@@ -200,7 +201,9 @@ func TestAReleaseUnmountsInEveryNamespace(t *testing.T) {
 			f.add(otherSpace, "40 20 disk /data", "41 40 other /data/dev", "42 40 other /data")
 			f.start(firstPID, otherSpace)
 			f.start(secondPID, otherSpace)
-		}, []string{syncing, "remount mnt:[2] /data/dev 0x44000", "unmount mnt:[2] /data/dev 0x8", unmounting, ending, "kill 5000002 SIGTERM"}, 1},
+		}, []string{
+			syncing, "remount mnt:[2] /data/dev 0x44000", "unmount mnt:[2] /data/dev 0x8", unmounting, ending, "kill 5000002 SIGTERM",
+		}, 1},
 		"a namespace that only a file keeps": {func(f *fakeMounts) {
 			f.add(otherSpace, "40 20 disk /data")
 			f.write(rootDir+"/kept", otherSpace)
@@ -226,7 +229,7 @@ func TestAReleaseUnmountsInEveryNamespace(t *testing.T) {
 			took, err := n.release(busyLimit)
 			n.must(err)
 			n.wantChanges(append(c.want, yielding)...)
-			if took != c.pauses*releasePause {
+			if took != time.Duration(c.pauses)*releasePause {
 				t.Errorf("it takes %v", took)
 			}
 		})
@@ -281,7 +284,8 @@ func TestAReleaseWaitsOnlyForWritesThatMayEndIt(t *testing.T) {
 			})
 			n.wantLines(textOf(err), c.err)
 			changes := n.changes()
-			if took != c.took || strings.Count(changes, "sync") != c.syncs || strings.Contains(changes, "kill 1 ") || strings.Contains(changes, yielding) {
+			isRash := strings.Contains(changes, "kill 1 ") || strings.Contains(changes, yielding)
+			if took != c.took || strings.Count(changes, "sync") != c.syncs || isRash {
 				t.Errorf("it takes %v, want %v; the changes are %s", took, c.took, changes)
 			}
 		})

@@ -36,6 +36,12 @@ type fakeAgent struct {
 	refused string
 	// registered is the connection that gets the calls.
 	registered string
+	// later has changes of the status, of which each request for it applies one.
+	later []func(*levels.Status)
+	// answer is the text of the last answer to a call, and reports has the states of each report of replicas.
+	answer  string
+	reports chan string
+	syncs   int
 }
 
 // newCluster returns a node with an agent. members is the in-sync set, like "n1 n2".
@@ -46,6 +52,7 @@ func newCluster(t *testing.T, master levels.NodeID, members string) *node {
 	t.Setenv("DBUS_SYSTEM_BUS_ADDRESS", bus.Address())
 	a := &fakeAgent{conn: bus.Connect(t), calls: rootDir + "/calls", recorded: make(chan struct{}, 1), sets: []string{members}}
 	a.status = statusOf(master, members)
+	a.reports = make(chan string, 100)
 	n.agent = a
 	n.must(a.conn.ExportMethodTable(a.methods(), dbusapi.RootPath, dbusapi.ManagerInterface))
 	_, err := a.conn.RequestName(names.Bus, 0)
@@ -108,9 +115,17 @@ func (a *fakeAgent) methods() map[string]any {
 		"DeleteInSync": func(component string, term, _ uint64) failure { return a.record("DeleteInSync", component, term) },
 		"Reload":       func(uint64) failure { return a.record("Reload") },
 		"Retry":        func(sequence string, _ uint64) failure { return a.record("Retry", sequence) },
-		"Done": func(_ uint64, status int32, _ string) failure {
+		"Done": func(_ uint64, status int32, text string) failure {
+			a.change(func() { a.answer = text })
+
 			return a.record(map[bool]string{true: "Done", false: "Failed"}[status == dbusapi.StatusDone])
 		},
+		"Sync": func(uint64) failure {
+			a.change(func() { a.syncs++ })
+
+			return nil
+		},
+		"ReportReplicas":        a.reportReplicas,
 		"SubscribeCancellation": func(uint64) failure { return nil },
 		"RegisterCallback": func(from dbus.Sender, _, sequence string, level int32, _ map[string]dbus.Variant) (dbus.ObjectPath, failure) {
 			a.change(func() { a.registered = string(from) })
@@ -123,6 +138,10 @@ func (a *fakeAgent) methods() map[string]any {
 func (a *fakeAgent) getStatus(uint64) (string, *dbus.Error) {
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
+	if len(a.later) > 0 {
+		a.later[0](&a.status)
+		a.later = a.later[1:]
+	}
 	text, err := json.Marshal(a.status.Document())
 	if err != nil {
 		return "", dbus.MakeFailedError(err)
@@ -140,6 +159,24 @@ func (a *fakeAgent) getInSync(string, uint64) ([]string, *dbus.Error) {
 	}
 
 	return members, a.refusal("GetInSync")
+}
+
+type replicaRow struct {
+	Node            string
+	Lag             int64
+	State, Obstacle string
+}
+
+func (a *fakeAgent) reportReplicas(component string, rows []replicaRow, _ uint64) *dbus.Error {
+	for _, row := range rows {
+		component += " " + row.Node + ":" + row.State
+	}
+	select {
+	case a.reports <- component:
+	default:
+	}
+
+	return nil
 }
 
 func (a *fakeAgent) refusal(method string) *dbus.Error {

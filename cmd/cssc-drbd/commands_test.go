@@ -64,15 +64,16 @@ func TestAFileSystemGrowsWithItsDevices(t *testing.T) {
 		change          func(*node)
 		want, said, err string
 	}{
-		"ext4":               {nil, ext4, grown, ""},
-		"XFS":                {showing("xfs", 1, 0), resizing + "; xfs_growfs /srv", grown, ""},
-		"no new space":       {showing("ext4", 0, 0), ext4, "", full},
-		"no size before":     {showing("ext4", 1, 1), "", "", "input/output error"},
-		"no size after":      {showing("ext4", 1, 2), ext4, "", "input/output error"},
-		"a failed resize":    {failing("drbdadm -- --assume-clean"), resizing, "", resizing + broken},
-		"a failed resize2fs": {failing("resize2fs"), ext4, "", "resize2fs /dev/drbdN" + broken},
-		"an incomplete peer": {inState("SyncSource Primary/Secondary UpToDate/Inconsistent r"), "", "", refused},
-		"an incomplete copy": {inState("SyncTarget Primary/Secondary Inconsistent/UpToDate r"), "", "", refused},
+		"ext4":                {nil, ext4, grown, ""},
+		"XFS":                 {showing("xfs", 1, 0), resizing + "; xfs_growfs /srv", grown, ""},
+		"no new space":        {showing("ext4", 0, 0), ext4, "", full},
+		"no size before":      {showing("ext4", 1, 1), "", "", "input/output error"},
+		"no size after":       {showing("ext4", 1, 2), ext4, "", "input/output error"},
+		"a failed resize":     {failing("drbdadm -- --assume-clean"), resizing, "", resizing + broken},
+		"a failed resize2fs":  {failing("resize2fs"), ext4, "", "resize2fs /dev/drbdN" + broken},
+		"an incomplete peer":  {inState("SyncSource Primary/Secondary UpToDate/Inconsistent r"), "", "", refused},
+		"an incomplete copy":  {inState("SyncTarget Primary/Secondary Inconsistent/UpToDate r"), "", "", refused},
+		"no size of the disk": {func(n *node) { n.obstruct(sizePath()) }, ext4, "", "read /sys/block/drbdN/size: is a directory"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := newCluster(t, "n1", "n1 n2")

@@ -106,12 +106,15 @@ func growCommand() *cobra.Command {
 				return err
 			}
 			size, err := deviceSize(r.minor)
-			if err == nil && after.Blocks == before.Blocks {
+			if err != nil {
+				return err
+			}
+			if after.Blocks == before.Blocks {
 				return fmt.Errorf("%s already fills the smaller device, with %d MiB; enlarge the devices of both nodes", c.Name, size>>20)
 			}
 			s.say("%s has grown to %d MiB.", c.Name, size>>20)
 
-			return err
+			return nil
 		}),
 	}
 }

@@ -133,13 +133,18 @@ func (s *server) stop(ctx context.Context, members []string) {
 	children := s.childrenOf(s.process.Pid) // to turn new clients away is no work
 	_ = s.process.Signal(syscall.SIGINT)    // it may have ended
 	begin := time.Now()
+	var postmaster process.State
 	for workedAt := begin; time.Since(workedAt) < s.HangTimeout; {
 		if s.endsWithin(s.HangTimeout / looksPerTimeout) {
 			return
 		}
-		if postmaster := process.Inspect(s.process.Pid); postmaster.IsKilled {
+		before := postmaster
+		postmaster = process.Inspect(s.process.Pid)
+		if postmaster.IsKilled {
 			break
-		} else if !postmaster.WaitsForDisk && !slices.ContainsFunc(children, process.IsAtWork) && !unsent().follow(s.readBacklog()) {
+		}
+		waitsForDisk := postmaster.WaitsForDisk && postmaster == before // a fork has that state too, for a moment
+		if !waitsForDisk && !slices.ContainsFunc(children, process.IsAtWork) && !unsent().follow(s.readBacklog()) {
 			continue
 		}
 		if workedAt = time.Now(); workedAt.Sub(begin) >= s.HangTimeout && s.progress.text.Load() == nil {

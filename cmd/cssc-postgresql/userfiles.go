@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -48,7 +49,6 @@ func (s *server) userSettings() string {
 
 // editUserFiles keeps the access rules current and undoes an ALTER SYSTEM of enforced settings. It reports whether it changed a file.
 func (s *server) editUserFiles(ctx context.Context) (hasChanged bool, err error) {
-	_, hosts := s.agent.Hosts()
 	enforced := s.exceptTarget(s.enforcedSettings(&replica.Settings{}, "", replicated.Host{}, false))
 	clean := func(text string) string {
 		kept, removed := withoutSettings(text, enforced)
@@ -61,13 +61,30 @@ func (s *server) editUserFiles(ctx context.Context) (hasChanged bool, err error)
 	s.fileTimes = s.readFileTimes()
 	err = s.owner.do(func() error {
 		hasSettings, err := editFile(s.path(autoConfigName), clean)
-		hasRules, rulesErr := editFile(s.configuredValues["hba_file"], func(text string) string { return s.withAccessRules(text, hosts) })
+		hasRules, rulesErr := editFile(s.configuredValues["hba_file"], s.renewRules)
 		hasChanged = hasSettings || hasRules
 
 		return errors.Join(err, rulesErr)
 	})
 
 	return hasChanged, err
+}
+
+// renewRules leaves pg_hba.conf alone while somebody may be writing it in place, because a new file would lack the rest.
+func (s *server) renewRules(text string) string {
+	_, hosts := s.agent.Hosts()
+	edited := s.withAccessRules(text, hosts)
+	info, err := os.Stat(s.configuredValues["hba_file"])
+	switch {
+	case text == "", text == edited:
+		return text
+	case err == nil && s.process != nil && time.Since(info.ModTime()).Abs() < fileCheckInterval:
+		clear(s.fileTimes[:]) // the next sample tries again
+
+		return text
+	default:
+		return edited
+	}
 }
 
 // readFileTimes returns when the files that editUserFiles edits and the server's program were last changed, and when a reload was ordered.

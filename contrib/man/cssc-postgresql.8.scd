@@ -180,7 +180,8 @@ primary_conninfo, primary_slot_name, and from version 17 synchronized_standby_sl
 During a switchover, archive_command is empty.
 
 The program keeps marked lines at the top of pg_hba.conf, which admit the role _cssc_ from the IP addresses of the eligible nodes, and
-postgres on the local socket. The user postgres must be able to replace that file. The role _cssc_ and slots whose names begin with cssc\_
+postgres on the local socket. The user postgres must be able to replace that file. It restores those lines
+2 s after your last change, so that it never replaces a file that you are still writing. The role _cssc_ and slots whose names begin with cssc\_
 belong to the program. Once a second the primary writes an empty logical message with the prefix _cssc_ in the database postgres.
 
 # DIFFERENCES BETWEEN THE SERVERS

@@ -20,6 +20,7 @@ func TestTrialPostgreSQLDifferences(t *testing.T) {
 	t.Parallel()
 	playDatabaseCases(t, database.Config{},
 		databaseCase{"harmless", differHarmlessly},
+		databaseCase{"rewritten-rules", rewriteRules},
 		databaseCase{"library", lackLibrary},
 		databaseCase{"collation", differInCollation},
 		databaseCase{"failover", failOverWithoutRule},
@@ -142,4 +143,12 @@ func lackRule(t *testing.T, d *database.Database, master, vice *lab.Node) {
 	vice.Run(t, "sh", "-c", askAsGuest)
 	admitGuest(t, d, vice)
 	master.Boot(t)
+}
+
+// rewriteRules writes pg_hba.conf in place and in parts, as a generator does.
+func rewriteRules(t *testing.T, d *database.Database, master, _ *lab.Node) {
+	path := settingsFile(d, "pg_hba.conf")
+	master.Run(t, "sh", "-ec", `grep -v 'managed by' $0 >/srv/rules; { sleep 3; head -n 5 /srv/rules; sleep 1; tail -n +6 /srv/rules; } >$0`, path)
+	harness.AwaitSuccess(t, master, "grep 'managed by' "+path)
+	master.Run(t, "sh", "-c", "grep -v 'managed by' $0 | cmp - /srv/rules", path)
 }

@@ -44,6 +44,7 @@ func Compare(own, primary *Profile) (found Differences) {
 	}
 	found.Severe = append(found.Severe, lacking(primary.Defects, own.Defects)...)
 	found.addSettings(own, primary)
+	found.Others = lacking(found.Severe, found.Others)
 
 	return found
 }

@@ -70,7 +70,7 @@ func TestCompare(t *testing.T) {
 		"rejects own databases": {primary: shop, standby: "host sameuser all all reject; " + shop, severe: "has the rule"},
 		"rejects other users":   {primary: shop, standby: "host all bob all reject; " + shop},
 		"rejects too late":      {primary: shop, standby: shop + "; host all all all reject"},
-		"method for a part":     {primary: shop, standby: "host all all 10.1.0.0/25 ldap; " + shop, severe: "has the rule", other: "has the rule"},
+		"method for a part":     {primary: shop, standby: "host all all 10.1.0.0/25 ldap; " + shop, severe: "has the rule"},
 		"admits a part":         {primary: "host all bob all reject; " + all, standby: all, severe: `lacks the rule "host all bob`},
 		"partners by name":      {primary: "host all a n2.example md5", standby: "host all a n1.example md5"},
 		"each admits itself":    {primary: "host all a 10.0.0.1/32 md5", standby: "host all a 10.0.0.2/32 md5"},

@@ -45,37 +45,51 @@ func databaseEvents() []databaseEvent {
 	}
 }
 
-// benchPostgreSQL compares the longest pause of the same writers with cssc-postgresql and with Patroni. Each system runs alone.
+// benchPostgreSQL compares the longest pause of the same writers with cssc-postgresql and with Patroni, or with the last release. Each
+// system runs alone.
 func benchPostgreSQL(ctx context.Context, choice options) error {
 	trials := min(choice.trials, maxDatabaseTrials)
-	own, err := measurePauses(ctx, trials, func(t lab.TB) replicatedDatabase {
-		d := database.New(t, database.Config{Suite: lab.Bookworm})
-
-		return replicatedDatabase{d.Writers, d.Settle, func(*lab.Node) []string { return []string{"cssc", "switchover", "--yes"} }}
-	})
+	own, err := measurePauses(ctx, trials, withCSSC(database.Config{Suite: lab.Bookworm}))
 	if err != nil {
 		return err
 	}
-	patroni, err := measurePauses(ctx, trials, func(t lab.TB) replicatedDatabase {
-		p := database.NewPatroni(t, lab.Bookworm)
-
-		return replicatedDatabase{p.Writers, p.Settle, func(standby *lab.Node) []string {
-			return []string{"patronictl", "-c", "/etc/patroni/config.yml", "switchover", "--force", "--candidate", standby.Name}
-		}}
-	})
+	name, reference := "Patroni", withPatroni
+	if choice.system == releasedName {
+		name, reference = releasedName, withCSSC(database.Config{Suite: lab.Bookworm, UsesPackages: true, Release: lab.LastRelease})
+	}
+	other, err := measurePauses(ctx, trials, reference)
 	if err != nil {
-		return fmt.Errorf("with Patroni: %w", err)
+		return fmt.Errorf("with %s: %w", name, err)
 	}
 	var figures []figure
 	for index, event := range databaseEvents() {
+		if name == releasedName {
+			event.goal, event.isAbsolute = releaseGoal, false
+		}
 		figures = append(figures, figure{
-			Name: "longest write pause: " + event.name, Value: own[index], Reference: patroni[index], Against: "Patroni",
+			Name: "longest write pause: " + event.name, Value: own[index], Reference: other[index], Against: name,
 			Unit: "ms", Goal: event.goal, Absolute: event.isAbsolute, Trials: trials,
 		})
 	}
 	printTable(os.Stdout, "PostgreSQL with a synchronous standby", figures)
 
 	return nil
+}
+
+func withCSSC(config database.Config) func(lab.TB) replicatedDatabase {
+	return func(t lab.TB) replicatedDatabase {
+		d := database.New(t, config)
+
+		return replicatedDatabase{d.Writers, d.Settle, func(*lab.Node) []string { return []string{"cssc", "switchover", "--yes"} }}
+	}
+}
+
+func withPatroni(t lab.TB) replicatedDatabase {
+	p := database.NewPatroni(t, lab.Bookworm)
+
+	return replicatedDatabase{p.Writers, p.Settle, func(standby *lab.Node) []string {
+		return []string{"patronictl", "-c", "/etc/patroni/config.yml", "switchover", "--force", "--candidate", standby.Name}
+	}}
 }
 
 // measurePauses returns the median for each event. The writers end it if an acknowledged row is missing.

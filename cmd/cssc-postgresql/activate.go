@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/internal/base/async"
@@ -15,11 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-const (
-	componentText = "# Written by cssc-postgresql(8).\n[[component]]\nname = \"" + mainUnit + "\"\nrestart_on_demote = true\n"
-
-	waitInterval = 100 * time.Millisecond
-)
+const componentText = "# Written by cssc-postgresql(8).\n[[component]]\nname = \"" + mainUnit + "\"\nrestart_on_demote = true\n"
 
 // activate lets the agent start the unit with the saved configuration, and waits for its result.
 func (s *setup) activate(ctx context.Context, i *installation) error {

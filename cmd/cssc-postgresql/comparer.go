@@ -51,7 +51,7 @@ union all (select 'rule', type, db, who, address, netmask, auth_method, hashtext
 type comparer struct {
 	*installation
 
-	agent   *replicated.Agent
+	agent   cluster
 	auditor *auditor
 	// changed has room for one signal that the files or the role of the server have changed.
 	changed chan struct{}
@@ -77,7 +77,7 @@ type comparison struct {
 	isArchiveDown bool
 }
 
-func newComparer(i *installation, agent *replicated.Agent, a *auditor) *comparer {
+func newComparer(i *installation, agent cluster, a *auditor) *comparer {
 	c := &comparer{installation: i, agent: agent, auditor: a, changed: make(chan struct{}, 1)}
 	c.result.Store(&comparison{})
 

@@ -28,7 +28,7 @@ func checkUnits(ctx context.Context, group replicated.Group) error {
 		return fmt.Errorf("this node still runs PostgreSQL in the group %s; to move it, see GROUPS in cssc-postgresql(8)", old.Group)
 	}
 
-	return cmp.Or(group.CheckUnit(mainUnit), group.CheckUnit(spareUnit))
+	return cmp.Or(checkUnit(group, mainUnit), checkUnit(group, spareUnit))
 }
 
 // redirectUnits replaces the targets of the packaged units, so that an operator's "systemctl enable" keeps them in the group too.

@@ -17,9 +17,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
-// debianDirectory has a directory VERSION/NAME with the configuration of each database cluster.
-const debianDirectory = "/etc/postgresql"
-
 var errNoServer = errors.New("found no server")
 
 // location is what the user says about the local installation. All of it is optional with the packages of a distribution.
@@ -65,7 +62,7 @@ func (l *location) findDebianCluster(root string) (path string, version int, err
 
 // locate completes the paths. They are saved, so that a version that is installed later changes nothing.
 func (l *location) locate(ctx context.Context) (*installation, error) {
-	o, err := lookUpOwner()
+	o, err := findOwner()
 	if err != nil {
 		return nil, err
 	}

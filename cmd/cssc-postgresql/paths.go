@@ -1,6 +1,22 @@
 package main
 
-import "github.com/cssc-ha/cssc/internal/base/names"
+import (
+	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/names"
+	"github.com/cssc-ha/cssc/internal/replicated"
+)
+
+//nolint:gochecknoglobals // only tests change them
+var (
+	findOwner  = lookUpOwner
+	findCgroup = ownCgroup
+	checkUnit  = replicated.Group.CheckUnit
+
+	waitInterval     = 100 * time.Millisecond
+	repairInterval   = time.Second
+	admissionTimeout = 15 * time.Second
+)
 
 //nolint:gochecknoglobals // only tests change them
 var (
@@ -9,6 +25,8 @@ var (
 	componentPath = names.PostgreSQLDropIn
 	unitDirectory = "/etc/systemd/system"
 	killedGroup   = "/sys/fs/cgroup/system.slice/" + killedScope
+	// debianDirectory has a directory VERSION/NAME with the configuration of each database cluster.
+	debianDirectory = "/etc/postgresql"
 
 	recordPath = names.PostgreSQLStateDir + "/record.json"
 	// keptListPath lists the directories that may have the only copy of commits. It outlasts the record, which belongs to the data in use.

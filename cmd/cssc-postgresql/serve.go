@@ -29,7 +29,6 @@ const (
 	spareUnit = names.PostgreSQLSpareUnit
 
 	watchdogInterval = 2 * time.Second
-	repairInterval   = time.Second
 	lockInterval     = 10 * time.Millisecond
 )
 
@@ -56,13 +55,13 @@ func loadInstallation() (*installation, error) {
 	if err != nil {
 		return nil, err
 	}
-	o, err := lookUpOwner()
+	o, err := findOwner()
 
 	return &installation{config: c, owner: o, password: password, log: replicated.NewLogger()}, err
 }
 
 func serve(ctx context.Context, isSpare bool) error {
-	cgroup, err := ownCgroup(map[bool]string{false: mainUnit, true: spareUnit}[isSpare])
+	cgroup, err := findCgroup(map[bool]string{false: mainUnit, true: spareUnit}[isSpare])
 	if err != nil {
 		return err
 	}

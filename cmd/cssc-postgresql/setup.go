@@ -280,14 +280,14 @@ func (s *setup) keepOptions(options standbyOptions) standbyOptions {
 
 // reachPrimary tries the token before anything changes. The primary admits a new node within admissionTimeout.
 func (s *setup) reachPrimary(ctx context.Context, i *installation) error {
-	const admissionTimeout, invalidPassword = 15 * time.Second, "28P01"
+	const invalidPassword = "28P01"
 	master := s.status.Master
 	host := replicated.HostsOf(s.status)[string(s.status.Master)]
 	if host.Name == "" {
 		return errors.New("the cluster has no master; see: cssc status")
 	}
 	s.say("%s: connecting to the primary on %s", s.status.Node, master)
-	for end := time.Now().Add(admissionTimeout); ; <-time.After(time.Second) {
+	for end := time.Now().Add(admissionTimeout); ; <-time.After(repairInterval) {
 		_, err := i.confirm(ctx, host)
 		refusal, isRefusal := errors.AsType[*pgconn.PgError](err)
 		switch roleErr := s.followMaster(ctx); {

@@ -18,7 +18,9 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -38,6 +40,8 @@ func TestMain(m *testing.M) {
 	}
 	defer func() { _ = os.RemoveAll(root) }()
 	movePaths(root)
+	waitInterval = time.Millisecond
+	repairInterval = time.Millisecond
 	m.Run()
 }
 
@@ -47,6 +51,7 @@ func movePaths(root string) (restore func()) {
 	for _, path := range []*string{
 		&configPath, &passwordPath, &componentPath, &unitDirectory, &killedGroup, &recordPath, &keptListPath, &primaryProfilePath,
 		&runDirectory, &passfilePath, &ownProfilePath, &outerLink, &settingsPath, &reloadedPath, &restoreScriptPath, &missedPath,
+		&debianDirectory,
 	} {
 		before[path] = *path
 		*path = filepath.Join(root, strings.TrimPrefix(*path, filepath.Dir(launcher)))
@@ -126,9 +131,13 @@ func newNode(t *testing.T) *testNode {
 		n.cluster.hosts[name] = replicated.Host{Name: root + "/" + name} // the directory of a socket
 	}
 	n.server = &server{installation: i, agent: n.cluster, auditor: newAuditor(i), readTest: &readTest{}}
-	n.comparer = newComparer(i, nil, n.auditor)
+	n.comparer = newComparer(i, n.cluster, n.auditor)
 	n.readTest.endedAt.Store(new(time.Now().Add(time.Hour))) // none is due
 	t.Cleanup(n.disconnect)
+	replace(t, &findOwner, func() (owner, error) { return i.owner, nil })
+	t.Setenv("NOTIFY_SOCKET", "")
+	t.Setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path="+root+"/bus")
+	t.Setenv(names.GroupVariable, "")
 	t.Setenv("PATH", i.BinDirectory+":"+os.Getenv("PATH"))
 	for _, name := range []string{"sync", "systemctl", "busctl"} {
 		n.program(name, "")
@@ -142,6 +151,52 @@ func newNode(t *testing.T) *testNode {
 	n.write("postmaster.opts", "postgres -c config_file="+settingsPath)
 
 	return n
+}
+
+// patience ends a wait that only a defect makes long.
+const patience = 30 * time.Second
+
+// replace changes a global variable until the end of the test.
+func replace[T any](t *testing.T, variable *T, value T) {
+	t.Helper()
+	before := *variable
+	*variable = value
+	t.Cleanup(func() { *variable = before })
+}
+
+// await waits for a state of another process, which sends no event.
+func (n *testNode) await(what string, isReached func() bool) {
+	n.t.Helper()
+	ctx, cancel := context.WithTimeout(n.t.Context(), patience)
+	defer cancel()
+	for !isReached() {
+		if !async.Sleep(ctx, time.Millisecond) {
+			n.t.Fatal("waited in vain for " + what)
+		}
+	}
+}
+
+// keepLog returns a function that reads the lines of the log.
+func (n *testNode) keepLog() func() []string {
+	file, err := os.Create(n.root + "/log")
+	n.must(err)
+	n.t.Cleanup(func() { _ = file.Close() })
+	n.log = slog.New(slog.NewTextHandler(file, nil))
+
+	return func() []string {
+		return lists.Map(lines(n.read(file.Name())), func(line string) string { return line[strings.Index(line, "msg=")+len("msg="):] })
+	}
+}
+
+func lines(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })
+}
+
+func (n *testNode) expectLines(what string, got []string, want ...string) {
+	n.t.Helper()
+	if !slices.Equal(got, want) {
+		n.t.Errorf("%s: got\n%s\nwant\n%s", what, strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
 }
 
 func (n *testNode) must(err error) {
@@ -356,6 +411,9 @@ func withControl(lines ...string) change { return func(n *testNode) { n.setContr
 func withRecord(r record) change         { return func(n *testNode) { n.save(r) } }
 func withSetting(name, value string) change {
 	return func(n *testNode) { n.set(name, value) }
+}
+func withProgram(name, script string) change {
+	return func(n *testNode) { n.program(name, script) }
 }
 func asStandby(n *testNode)       { n.touch("standby.signal") }
 func asOtherDatabase(n *testNode) { n.setControl("Database system identifier: 8") }

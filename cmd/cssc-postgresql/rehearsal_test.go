@@ -2,6 +2,9 @@ package main
 
 import (
 	"errors"
+	"fmt"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -55,4 +58,68 @@ func TestSettingsMustLeaveRoomForWhatTheServerHas(t *testing.T) {
 		local.answer(roomQuery, row)
 		n.expectText(n.lackOfRoom(t.Context()), want)
 	}
+}
+
+func TestRehearsalStartsTheServerTwiceOnItsStage(t *testing.T) {
+	forEach(t, map[string]string{"": "", "ask": " --ssl=off"}, func(n *testNode, option string) {
+		if option != "" {
+			n.set("ssl_passphrase_command", "ask")
+		}
+		n.program("postgres", settingScript+goodStart)
+		n.must(n.rehearse(n.t.Context(), 5000))
+		calls := lines(regexp.MustCompile(`rehearsal-\d+`).ReplaceAllString(n.calls("postgres"), "stage"))
+		common := fmt.Sprintf(" -D %s/stage --data_directory=%[1]s/stage --config_file=%s --log_destination=stderr --log_line_prefix=%%e  "+
+			"--log_min_messages=log --log_error_verbosity=default --lc_messages=C", runDirectory, n.ConfigFile)
+		n.expectLines("the starts", calls[3:], "-C shared_memory_size"+option+common, "--port=5000 --log_filename=.cssc-stage "+
+			"--external_pid_file= --shared_preload_libraries= --ssl=off --shared_buffers=1MB --wal_buffers=-1 --huge_pages=off"+common)
+	})
+}
+
+func TestEachPartOfARehearsalCanGiveTheVerdict(t *testing.T) {
+	const collect = `for word; do case $word in --log_filename=*) name=${word#*=};; --data_directory=*) cd "${word#*=}";; esac; done` + "\n"
+	lacksRoom := func(n *testNode) {
+		n.listen("n1").answer(roomQuery, "1|0|")
+		n.set("max_replication_slots", "0")
+	}
+	logsOutside := func(n *testNode) { n.set("log_directory", n.root+"/logs") }
+	starts := func(script string) change { return withProgram("postgres", settingScript+script) }
+	type testCase struct {
+		changes   []change
+		failure   string
+		isVerdict bool
+	}
+	forEach(t, map[string]testCase{
+		"no program":      {[]change{without("../../bin/postgres")}, "no such file", true},
+		"a killed reader": {[]change{withProgram("postgres", "kill -KILL $$")}, "read the setting", false},
+		"no data":         {[]change{without("global")}, "prepare a trial start", false},
+		"a library": {
+			[]change{withProgram("postgres", `test "$2" != shared_memory_size || { echo 'postgres: no library' >&2; exit 1; }`)}, "no library", true,
+		},
+		"no memory":         {[]change{withSetting("shared_memory_size", "999999999")}, "MB of memory", true},
+		"no huge pages":     {[]change{withSetting("shared_memory_size", "999999999"), withSetting("huge_pages", "on")}, "huge pages", true},
+		"no room":           {[]change{lacksRoom}, "max_replication_slots is 0", true},
+		"a log in the data": {[]change{starts(collect + `echo "XX000 FATAL:  $PWD/key" >"$name"; exit 1`)}, "/key", true},
+		"a log outside":     {[]change{logsOutside, starts(collect + `exec 2>"${0%/*}/../logs/$name"; ` + goodStart)}, "", false},
+		"a path":            {[]change{starts(collect + `echo "XX000 FATAL:  $PWD/key" >&2; exit 1`)}, "/db/data/key", true},
+		"a passing failure": {[]change{starts(`test -e "$0.ran" || { : >"$0.ran"; echo 'postgres: busy' >&2; exit 1; }; ` + goodStart)}, "", false},
+		"no free port":      {[]change{starts(`test "$1" != --port=0 && test "$1" != --port= && ` + goodStart)}, "", false},
+	}, func(n *testNode, c testCase) {
+		n.touch(n.root + "/logs/")
+		n.apply(c.changes...)
+		err := n.rehearse(n.t.Context(), anyPort)
+		n.expectError(err, c.failure)
+		n.expect("is a verdict", errors.Is(err, errNoStart), c.isVerdict)
+		n.expectText(n.list(runDirectory)+n.list(n.root+"/logs"), "")
+	})
+}
+
+func TestStageHasTheModeOfTheData(t *testing.T) {
+	n := newNode(t)
+	n.remove(runDirectory)
+	n.must(os.Chmod(n.DataDirectory, publicDirectoryMode))
+	stage, err := n.buildStage()
+	n.must(err)
+	info, err := os.Stat(stage)
+	n.must(err)
+	n.expect("the mode", info.Mode().Perm(), os.FileMode(publicDirectoryMode))
 }

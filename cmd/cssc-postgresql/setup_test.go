@@ -5,6 +5,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -223,4 +225,24 @@ func TestDataAreChangedOnlyAfterTheUnitsHaveStopped(t *testing.T) {
 	n.expectError(whileStopped(t.Context(), func() error { return errors.New(n.calls("systemctl")) }), "stop "+mainUnit+" "+spareUnit)
 	n.program("systemctl", "echo denied >&2; exit 1")
 	n.expectError(whileStopped(t.Context(), func() error { return nil }), "denied")
+}
+
+func TestDataAreChangedOnlyUnderTheLockOfTheNode(t *testing.T) {
+	n := newNode(t)
+	synctest.Test(t, func(t *testing.T) {
+		held, err := lockNode(t.Context())
+		n.must(err)
+		time.AfterFunc(1500*time.Millisecond, func() { _ = held.Close() }) // the agent has started the unit again
+		wasLocked := false
+		n.must(whileStopped(t.Context(), func() error {
+			wasLocked = isNodeLocked()
+
+			return nil
+		}))
+		n.expect("is locked during the change and after it", []bool{wasLocked, isNodeLocked()}, []bool{true, false})
+	})
+	n.expectLines("the steps", n.steps(), "stop "+bothUnits, "stop "+bothUnits)
+	n.remove(runDirectory)
+	n.touch(runDirectory + "/lock/")
+	n.expectError(whileStopped(t.Context(), func() error { return nil }), "is a directory")
 }

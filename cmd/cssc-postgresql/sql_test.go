@@ -1,26 +1,33 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"net"
 	"slices"
 	"strings"
 	"sync"
+	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // fakeSQL is a server that answers a statement by the longest key that it contains, and otherwise with no rows. A row has bars between
-// its values. The row "error CODE" fails the statement, or the login for that key.
+// its values. The row "error CODE" fails the statement, or the login for that key. A key may begin with "DATABASE: ".
+// A session that the client does not end fails the test.
 type fakeSQL struct {
 	mu         sync.Mutex
 	answers    map[string][]string
 	statements []string
 	// parameters are those of the last login.
 	parameters map[string]string
+	// sessions counts those that the client has not ended.
+	sessions int
 }
 
 const login = "(login)"
@@ -37,6 +44,10 @@ func (n *testNode) listen(node string) *fakeSQL {
 		n.writeLockFile(0, "ready")
 	}
 	s := &fakeSQL{answers: map[string][]string{}}
+	n.t.Cleanup(func() {
+		n.disconnect()
+		s.expectNoSession(n.t)
+	})
 	go func() {
 		for {
 			connection, err := listener.Accept()
@@ -48,6 +59,24 @@ func (n *testNode) listen(node string) *fakeSQL {
 	}()
 
 	return s
+}
+
+func (s *fakeSQL) expectNoSession(t *testing.T) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), patience)
+	defer cancel()
+	for s.hasSessions() && !t.Failed() {
+		if !async.Sleep(ctx, time.Millisecond) {
+			t.Error("a connection was left open")
+		}
+	}
+}
+
+func (s *fakeSQL) hasSessions() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	return s.sessions > 0
 }
 
 func (s *fakeSQL) answer(key string, rows ...string) {
@@ -75,14 +104,15 @@ func (s *fakeSQL) serve(connection net.Conn) {
 	defer func() { _ = connection.Close() }()
 	backend := pgproto3.NewBackend(connection, connection)
 	message, err := backend.ReceiveStartupMessage()
-	for ; err == nil; message, err = backend.Receive() {
-		s.reply(backend, message)
+	startup, isLogin := message.(*pgproto3.StartupMessage)
+	for ; err == nil && isLogin; message, err = backend.Receive() {
+		s.reply(backend, startup.Parameters["database"], message)
 		backend.Send(&pgproto3.ReadyForQuery{TxStatus: 'I'})
 		_ = backend.Flush() // the next message shows the end
 	}
 }
 
-func (s *fakeSQL) reply(backend *pgproto3.Backend, message pgproto3.FrontendMessage) {
+func (s *fakeSQL) reply(backend *pgproto3.Backend, database string, message pgproto3.FrontendMessage) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch message := message.(type) {
@@ -90,10 +120,14 @@ func (s *fakeSQL) reply(backend *pgproto3.Backend, message pgproto3.FrontendMess
 		s.parameters = maps.Clone(message.Parameters)
 		if !refuses(backend, s.answers[login]) {
 			backend.Send(&pgproto3.AuthenticationOk{})
+			s.sessions++
 		}
+	case *pgproto3.Terminate:
+		s.sessions--
 	case *pgproto3.Query:
 		s.statements = append(s.statements, message.String)
-		keys := lists.Filter(slices.Collect(maps.Keys(s.answers)), func(key string) bool { return strings.Contains(message.String, key) })
+		asked := database + ": " + message.String
+		keys := lists.Filter(slices.Collect(maps.Keys(s.answers)), func(key string) bool { return strings.Contains(asked, key) })
 		rows := s.answers[slices.MaxFunc(append(keys, ""), func(a, b string) int { return len(a) - len(b) })]
 		if refuses(backend, rows) {
 			return

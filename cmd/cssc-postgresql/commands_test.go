@@ -101,7 +101,7 @@ func (n *testNode) expectSetUp() {
 	for _, unit := range []string{mainUnit, spareUnit} {
 		n.expect("the drop-ins", n.list(dropInPath(unit, "")), "50-environment.conf 50-mounts.conf")
 		n.expect("the mounts", n.read(dropInPath(unit, "50-mounts.conf")),
-			fmt.Sprintf("%s[Unit]\nRequiresMountsFor=%q\nRequiresMountsFor=%q\n", writtenBy, n.DataDirectory, n.ConfigFile))
+			fmt.Sprintf("%s[Unit]\nRequiresMountsFor=%q\n"+"RequiresMountsFor=%q\n", writtenBy, n.DataDirectory, n.ConfigFile))
 	}
 }
 
@@ -142,7 +142,7 @@ func TestInitTakesItsGroupFromTheFlagTheFileOrTheEnvironment(t *testing.T) {
 		said := s.succeed()
 		n.expect("the last line", said[len(said)-1], "Add its address with --group db, so that it moves with the primary.")
 		n.expect("the component", n.read(componentPath), componentText+"group = \"db\"\n")
-		const install = writtenBy + "[Install]\nWantedBy=\nWantedBy="
+		const install = writtenBy + "[Install]\nWantedBy=\n" + "WantedBy="
 		n.expect("the targets", n.read(dropInPath(mainUnit, "50-group.conf")), install+"cssc-master-0@db.target cssc-vice-0@db.target\n")
 		n.expect("those of a spare", n.read(dropInPath(spareUnit, "50-group.conf")), install+"cssc-spare@db.target\n")
 	})

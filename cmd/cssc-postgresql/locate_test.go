@@ -36,7 +36,9 @@ func TestServerIsFoundByThePackageOrByTheOptions(t *testing.T) {
 		"a data directory":       {asRPM, byData, ""},
 		"no data":                {asDebian, byData, "PG_VERSION cannot be read"},
 		"a file":                 {asDebian, func(n *testNode) location { return location{configFile: n.ConfigFile, version: 17} }, ""},
-		"other programs":         {asRPM, func(n *testNode) location { return location{dataDirectory: n.DataDirectory, version: 1} }, "version 1 is"},
+		"other programs": {
+			asRPM, func(n *testNode) location { return location{dataDirectory: n.DataDirectory, version: 1} }, "version 1 is",
+		},
 	}, func(n *testNode, c testCase) {
 		c.layout(n)
 		where := c.where(n)
@@ -67,7 +69,9 @@ func TestUnitOfAnRPMPackageIsSwitchedOnlyForItsOwnData(t *testing.T) {
 }
 
 func TestUnreadableEnvironmentOfTheFormerUnitIsAnError(t *testing.T) {
-	forEach(t, map[string]string{"read Environment=": "Environment", "read EnvironmentFiles=": "EnvironmentFiles"}, func(n *testNode, c string) {
+	forEach(t, map[string]string{
+		"read Environment=": "Environment", "read EnvironmentFiles=": "EnvironmentFiles",
+	}, func(n *testNode, c string) {
 		asDebian(n)
 		n.write(n.BinDirectory+"/busctl."+c, "7")
 		n.expectError(n.keepEnvironment(n.t.Context()), n.caseName())

@@ -246,9 +246,9 @@ func (n *testNode) write(name, text string) {
 }
 
 // touch creates empty files, and directories for the names that end with a slash.
-func (n *testNode) touch(names ...string) {
+func (n *testNode) touch(paths ...string) {
 	n.t.Helper()
-	for _, name := range names {
+	for _, name := range paths {
 		if strings.HasSuffix(name, "/") {
 			n.must(os.MkdirAll(n.resolve(name), privateDirectoryMode))
 		} else {
@@ -402,7 +402,7 @@ func (n *testNode) apply(changes ...change) {
 	}
 }
 
-func with(names ...string) change { return func(n *testNode) { n.touch(names...) } }
+func with(paths ...string) change { return func(n *testNode) { n.touch(paths...) } }
 func without(name string) change  { return func(n *testNode) { n.remove(name) } }
 func withText(name, text string) change {
 	return func(n *testNode) { n.write(name, text) }
@@ -412,9 +412,11 @@ func withRecord(r record) change         { return func(n *testNode) { n.save(r) 
 func withSetting(name, value string) change {
 	return func(n *testNode) { n.set(name, value) }
 }
+
 func withProgram(name, script string) change {
 	return func(n *testNode) { n.program(name, script) }
 }
+
 func asStandby(n *testNode)       { n.touch("standby.signal") }
 func asOtherDatabase(n *testNode) { n.setControl("Database system identifier: 8") }
 func asStartedByHand(n *testNode) { n.write("postmaster.opts", "postgres -D data") }

@@ -332,7 +332,9 @@ func TestEndOfTheServerIsExplainedAndLeavesNoBackend(t *testing.T) {
 		"a crash":         {"exit 1", "ready", brokenScript, replica.Exited{Reason: "the server has ended (exit status 1" + advice}},
 		"an early kill":   {"kill -KILL $$", "", brokenScript, replica.Exited{Reason: early + wasKilled + advice, IsBeforeRecovery: true}},
 		"an unknown flaw": {"exit 1", "", "", replica.Exited{Reason: early + "exit status 1" + advice, IsBeforeRecovery: true}},
-		"a shutdown":      {"", "ready", "", replica.Exited{Reason: "the server has ended (" + endedAlone + advice, Request: replica.RequestStop}},
+		"a shutdown": {
+			"", "ready", "", replica.Exited{Reason: "the server has ended (" + endedAlone + advice, Request: replica.RequestStop},
+		},
 	}, func(n *testNode, c testCase) {
 		backend := n.addBackend()
 		n.program("postgres", c.trial)

@@ -24,11 +24,11 @@ func TestReadTestDoubtsADiskUntilItAnswersAgain(t *testing.T) {
 		n.write(first+"/Input/output error", block)
 		check(0, 0, "")
 		check(fileCheckInterval, fileCheckInterval, "")
-		n.remove(first+"/Input")
+		n.remove(first + "/Input")
 		n.write(first+"/Read-only file system", block)
 		check(fileCheckInterval-1, 2*fileCheckInterval-1, "")
 		check(1, 0, readOnlyText(first))
-		n.remove(first+"/Read-only file system")
+		n.remove(first + "/Read-only file system")
 		check(fileCheckInterval, 0, "")
 	})
 }

@@ -101,8 +101,10 @@ func TestEachPartOfARehearsalCanGiveTheVerdict(t *testing.T) {
 		"a log in the data": {[]change{starts(collect + `echo "XX000 FATAL:  $PWD/key" >"$name"; exit 1`)}, "/key", true},
 		"a log outside":     {[]change{logsOutside, starts(collect + `exec 2>"${0%/*}/../logs/$name"; ` + goodStart)}, "", false},
 		"a path":            {[]change{starts(collect + `echo "XX000 FATAL:  $PWD/key" >&2; exit 1`)}, "/db/data/key", true},
-		"a passing failure": {[]change{starts(`test -e "$0.ran" || { : >"$0.ran"; echo 'postgres: busy' >&2; exit 1; }; ` + goodStart)}, "", false},
-		"no free port":      {[]change{starts(`test "$1" != --port=0 && test "$1" != --port= && ` + goodStart)}, "", false},
+		"a passing failure": {
+			[]change{starts(`test -e "$0.ran" || { : >"$0.ran"; echo 'postgres: busy' >&2; exit 1; }; ` + goodStart)}, "", false,
+		},
+		"no free port": {[]change{starts(`test "$1" != --port=0 && test "$1" != --port= && ` + goodStart)}, "", false},
 	}, func(n *testNode, c testCase) {
 		n.touch(n.root + "/logs/")
 		n.apply(c.changes...)

@@ -123,7 +123,8 @@ func TestServerRunsOnlyInItsUnitAndItsGroup(t *testing.T) {
 	t.Setenv(names.GroupVariable, "db")
 	i, err := s.prepare(t.Context())
 	n.must(err)
-	n.expect("the installation", []any{i.config, i.cgroup, i.environment, i.lockedLogins != nil}, []any{n.config, n.cgroup, s.environment, true})
+	n.expect("the installation", []any{i.config, i.cgroup, i.environment, i.lockedLogins != nil},
+		[]any{n.config, n.cgroup, s.environment, true})
 }
 
 func (n *testNode) newSupervisor() *supervisor {
@@ -184,7 +185,10 @@ func TestLogRepeatsNeitherAFailureNorARemoval(t *testing.T) {
 	logged := n.keepLog()
 	s := n.newSupervisor()
 	for _, result := range []replica.Finished{
-		{Kind: replica.Copy, Failure: "a"}, {Kind: replica.Copy}, {Kind: replica.Copy, Failure: "a"}, {Kind: replica.Observe, Failure: "b"},
+		{Kind: replica.Copy, Failure: "a"},
+		{Kind: replica.Copy},
+		{Kind: replica.Copy, Failure: "a"},
+		{Kind: replica.Observe, Failure: "b"},
 		{Kind: replica.Heartbeat, Failure: "c"},
 	} {
 		s.step(t.Context(), result)
@@ -193,7 +197,8 @@ func TestLogRepeatsNeitherAFailureNorARemoval(t *testing.T) {
 		s.logAction(t.Context(), &replica.Action{Kind: kind, Nodes: []string{"n2"}, Reason: "lost"})
 	}
 	const promote = `decided action="promote the standby"`
-	n.expectLines("the log", logged(), `"a task has failed" error=a`, `decided action="remove n2 from the in-sync set: lost"`, promote, promote)
+	n.expectLines("the log", logged(),
+		`"a task has failed" error=a`, `decided action="remove n2 from the in-sync set: lost"`, promote, promote)
 }
 
 func TestFailureOfATaskIsClassified(t *testing.T) {
@@ -264,7 +269,9 @@ func TestEndOfTheUnitStopsThePrimaryAndRemovesASilentStandby(t *testing.T) {
 		sample := replica.Sample{IsPrimary: true, Position: 1}
 		for _, event := range []replica.Event{
 			replica.View{Self: "n1", Master: "n1", Term: 2, IsMaster: true, IsReady: true, Members: []string{"n1", "n2"}},
-			replica.Finished{Data: replica.Data{State: replica.DataPrimary}}, replica.Finished{}, replica.Finished{Sample: sample},
+			replica.Finished{Data: replica.Data{State: replica.DataPrimary}},
+			replica.Finished{},
+			replica.Finished{Sample: sample},
 		} {
 			pass(time.Second)
 			s.machine.Step(s.now(), event)

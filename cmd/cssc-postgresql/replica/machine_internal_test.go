@@ -111,7 +111,8 @@ func TestMemberVouchesOnlyWithoutAStream(t *testing.T) {
 		m.vouch()
 		m.vouch()
 	}), map[string]outcome[[]Action]{
-		"due": {edits{vouchedAgo(time.Second)}, vouch}, "early": {edits: edits{vouchedAgo(time.Second - 1)}}, "a stream": {edits: edits{asStandby}},
+		"due": {edits{vouchedAgo(time.Second)}, vouch}, "early": {edits: edits{vouchedAgo(time.Second - 1)}},
+		"a stream":  {edits: edits{asStandby}},
 		"no sample": {edits: edits{unsampled}}, "no data": {edits: edits{uninspected}}, "no master": {edits: edits{noMaster}},
 		"no member": {edits: edits{withMembers("n2")}}, "asynchronous": {edits: edits{unprotected}},
 		"an old term": {edits: edits{func(m *Machine) { m.server.term = 1 }}},

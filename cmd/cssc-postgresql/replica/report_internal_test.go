@@ -31,7 +31,9 @@ func TestOutageNamesItsCause(t *testing.T) {
 		"a stop":        {edits{stopping}, outageText(Recovering)},
 		"a recovery":    {edits{func(m *Machine) { m.leader.position = 0 }}, outageText(Recovering)},
 		"another fault": {edits{faulty}, "fault"},
-		"a lock":        {edits{locked}, outageText("waits for its disk, or for a standby that cannot be removed during a lock on a system catalog")},
+		"a lock": {
+			edits{locked}, outageText("waits for its disk, or for a standby that cannot be removed during a lock on a system catalog"),
+		},
 	})
 }
 
@@ -56,12 +58,14 @@ func TestDefectNeedsAllItsConditions(t *testing.T) {
 		"a slow primary":        {edits{delayed, unread(hangLimit)}, ""},
 		"a slow standby":        {edits{asStandby, delayed}, "delay"},
 		"a slow read":           {edits{asStandby, unread(hangLimit - 1)}, ""},
-		"no read":               {edits{asStandby, unread(hangLimit)}, "the standby has not been able to read its tables for 15s; see: journalctl -k"},
-		"outside the set":       {edits{outside}, advice.PrimaryOutOfSync},
-		"no set":                {edits{outside, withMembers()}, advice.NoSetForPrimary},
-		"a late view":           {edits{outside, later(-1)}, ""},
-		"an old term":           {edits{outside, ofOldTerm}, ""},
-		"a standby outside":     {edits{outside, asStandby}, ""},
+		"no read": {
+			edits{asStandby, unread(hangLimit)}, "the standby has not been able to read its tables for 15s; see: journalctl -k",
+		},
+		"outside the set":   {edits{outside}, advice.PrimaryOutOfSync},
+		"no set":            {edits{outside, withMembers()}, advice.NoSetForPrimary},
+		"a late view":       {edits{outside, later(-1)}, ""},
+		"an old term":       {edits{outside, ofOldTerm}, ""},
+		"a standby outside": {edits{outside, asStandby}, ""},
 	})
 }
 

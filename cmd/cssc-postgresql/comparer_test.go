@@ -100,7 +100,7 @@ func TestProfileOfThePrimaryStaysUntilItsSuccessorLacksNothing(t *testing.T) {
 		n.must(n.comparer.compare(t.Context(), &role))
 		n.expect("the result", []any{*n.comparer.result.Load(), n.read(primaryProfilePath)}, []any{want, saved})
 	}
-	check(serverRole{upstream: n.cluster.HostOf("n2")}, comparison{severe, "warning: " + other, true}, text)
+	check(serverRole{upstream: n.cluster.HostOf("n2")}, comparison{"warning: " + severe, "warning: " + other, true}, text)
 	lacks := "clients lack what the last primary had: " + severe + "; if that is meant, run: rm " + primaryProfilePath
 	check(serverRole{isPrimary: true}, comparison{lacks, "", true}, text)
 	local.answer(profileQuery, "setting|ssl|on")

@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"testing"
+	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 )
@@ -168,4 +169,27 @@ func TestEditKeepsLinksAndModes(t *testing.T) {
 	n.must(err)
 	n.expect("the file", []any{n.read("real"), info.Mode(), n.has("missing")}, []any{"new", os.FileMode(0o640), false})
 	n.expect("a path that cannot be checked may exist", n.has("real/below"), true)
+}
+
+func TestRulesAreNotRenewedWhileSomebodyMayWriteThem(t *testing.T) {
+	type testCase struct {
+		text            string
+		age             time.Duration
+		runs, isRenewed bool
+	}
+	forEach(t, map[string]testCase{
+		"just written":   {"mine\n", 0, true, false},
+		"truncated":      {"", time.Hour, true, false},
+		"at rest":        {"mine\n", time.Hour, true, true},
+		"of the future":  {"mine\n", -time.Hour, true, true},
+		"before a start": {"mine\n", 0, false, true},
+	}, func(n *testNode, c testCase) {
+		if c.runs {
+			n.runPostmaster()
+		}
+		n.configuredValues = map[string]string{"hba_file": n.path("pg_hba.conf")}
+		n.write("pg_hba.conf", c.text)
+		n.must(os.Chtimes(n.path("pg_hba.conf"), time.Time{}, time.Now().Add(-c.age)))
+		n.expect("is renewed", n.renewRules(c.text) != c.text, c.isRenewed)
+	})
 }

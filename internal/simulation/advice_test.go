@@ -41,7 +41,7 @@ func commandLine(step history.Step) string {
 	case "shutdown-all":
 		words[1] = "shutdown --all"
 	}
-	for flag := range strings.FieldsSeq("accept-data-loss back cancel fenced for force group last-resort noboot role level start-period to witness") {
+	for flag := range strings.FieldsSeq("accept-data-loss back cancel fenced for noboot force group last-resort role level start-period to witness") {
 		if step.Has(flag) || step.Option(flag) != "" && step.Kind != "apply" {
 			words = append(words, "--"+flag)
 		}

@@ -198,7 +198,7 @@ func rules() map[string]rule {
 		families + "report/bundle":  {imports: []string{}},
 		"cmd/cssc/screen":           {imports: []string{"bubbletea", "x/ansi"}},
 
-		"cmd/cssc-postgresql/profile": {std: slices.Concat(pure, []string{"net/netip"})},
+		"cmd/cssc-postgresql/profile": {std: slices.Concat(pure, []string{"net/netip", "path"})},
 		"cmd/cssc-postgresql/replica": {std: slices.Concat(pure, []string{"math"})},
 		"cmd/cssc-drbd/mirror":        {std: pure},
 		"cmd/cssc-check/written": {imports: []string{

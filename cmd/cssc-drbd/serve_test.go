@@ -180,8 +180,10 @@ func TestAStandbyYieldsOnlyIfItsCopyIsDispensable(t *testing.T) {
 		"it attaches":  {members: "n2", kernel: down, steps: []string{attaching}},
 		"a stale copy": {members: "n2", kernel: secondaryAlone, steps: []string{"", "drbdadm connect --discard-my-data data"}},
 		"a member":     {members: "n1 n2", kernel: secondaryAlone, steps: idle},
-		"a stale view": {members: "n2", kernel: secondaryAlone, change: func(n *node) { n.agent.sets = []string{"n1 n2"} }, steps: idle},
-		"no answer":    {members: "n2", kernel: secondaryAlone, change: failing("agent GetInSync"), steps: idle},
+		"a stale view": {members: "n2", kernel: secondaryAlone, steps: idle, change: func(n *node) {
+			n.agent.change(func() { n.agent.sets = []string{"n1 n2"} })
+		}},
+		"no answer": {members: "n2", kernel: secondaryAlone, change: failing("agent GetInSync"), steps: idle},
 		"a copy with writes of its own": {
 			members: "n2", kernel: secondaryAlone, change: marked("unshared"), steps: idle, marks: "unshared",
 		},
@@ -239,7 +241,7 @@ func TestAHeldRunContinuesAfterTheRepair(t *testing.T) {
 	n := newCluster(t, "n1", "n1 n2")
 	n.setUp(unreadable)
 	n.setRole()
-	n.agent.status.Run = &levels.RunView{Sequence: levels.Init, Phase: levels.PhaseHeld}
+	n.agent.change(func() { n.agent.status.Run = &levels.RunView{Sequence: levels.Init, Phase: levels.PhaseHeld} })
 	s := n.supervisor()
 	s.call.Store(callOf(levels.Init))
 	n.step(s)

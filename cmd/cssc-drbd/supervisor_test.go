@@ -189,7 +189,7 @@ func TestAnAnswerHasItsReason(t *testing.T) {
 
 func TestAMountAfterAPromotionContinuesAHeldRun(t *testing.T) {
 	n := newCluster(t, "n1", "n1 n2")
-	n.agent.status.Run = &levels.RunView{Sequence: levels.Promote, Phase: levels.PhaseHeld}
+	n.agent.change(func() { n.agent.status.Run = &levels.RunView{Sequence: levels.Promote, Phase: levels.PhaseHeld} })
 	s := n.supervisor()
 	s.resource = n.setUp(bothSecondary)
 	for action, want := range map[mirror.Action]string{

@@ -18,6 +18,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/profile"
 	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -153,7 +154,8 @@ func (c *comparer) describe(found profile.Differences, isPrimary bool, now time.
 	switch {
 	case result.obstacle == "":
 	case isPrimary:
-		result.obstacle = "clients lack what the last primary had: " + result.obstacle + "; if that is meant, run: rm " + primaryProfilePath
+		result.obstacle = "clients lack what the last primary had: " + result.obstacle + "; if that is meant, run: rm " +
+			shell.Quote(primaryProfilePath)
 	case isNew:
 		result.obstacle = levels.PlanWarning + result.obstacle
 	}

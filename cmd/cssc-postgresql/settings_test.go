@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -94,4 +95,20 @@ func TestSampleUndoesAnAlterSystem(t *testing.T) {
 		n.expect("reloads", end() == syscall.SIGHUP, line != "")
 		n.expect("restore_command", n.restore.command, "new")
 	})
+}
+
+func TestServerWithoutItsLockFileGetsNoSignal(t *testing.T) {
+	n := newNode(t)
+	end := n.runPostmaster()
+	n.must(os.Remove(n.path("postmaster.pid")))
+	n.write(autoConfigName, "synchronous_standby_names = ''\n")
+	n.refreshUserFiles(t.Context())
+	n.expect("the file and the signal", []any{n.read(autoConfigName), end() == syscall.SIGHUP}, []any{"", false})
+}
+
+func TestFailedEndOfReadersIsReported(t *testing.T) {
+	n := newNode(t)
+	n.listen("n1").answer(endReadersStatement, "error 42501")
+	_, err := n.do(replica.Action{Kind: replica.EndReaders})
+	n.expectError(err, "42501")
 }

@@ -122,3 +122,20 @@ func TestACopyIsReportedAsKeptOnlyWhileItStaysAway(t *testing.T) {
 		}
 	}
 }
+
+func TestADiskThatIsMarkedAsFailedIsNotPromoted(t *testing.T) {
+	t.Parallel()
+	var m Machine
+	f := Facts{IsMarked: true, CalledTerm: 1}
+	f.Disk = UpToDate
+	f.Link = LinkOff
+	f.Term = 1
+	f.Set = Set{HasSelf: true}
+	for _, want := range []Action{Read, Wait} {
+		got := m.Next(time.Minute, f)
+		if got != want {
+			t.Fatalf("got %v, want %v", got, want)
+		}
+		m.Done(time.Minute, got, Result{Set: f.Set})
+	}
+}

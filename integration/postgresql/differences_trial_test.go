@@ -51,7 +51,7 @@ func differHarmlessly(t *testing.T, d *database.Database, master, vice *lab.Node
 	defer setOn(t, d, master, "statement_timeout", "1h")()
 	defer setOn(t, d, master, "shop.password", secret)()
 	defer setOn(t, d, vice, "effective_cache_size", "77MB")()
-	defer addLine(t, vice, settingsFile(d, "pg_hba.conf"), "host all all 10.9.0.0/16 ldap ldapserver=a ldapbasedn=b ldapbindpasswd="+secret)()
+	defer addLine(t, vice, settingsFile(d, "pg_hba.conf"), "host all ann 10.9.0.0/16 ldap ldapserver=a ldapbasedn=b ldapbindpasswd="+secret)()
 	d.Query(master, "alter system set work_mem = '9MB'")
 	d.Query(master, "select pg_reload_conf()")
 	const names = "effective_cache_size, shop.password, statement_timeout, work_mem"
@@ -98,12 +98,10 @@ func differInCollation(t *testing.T, d *database.Database, master, vice *lab.Nod
 }
 
 // admitGuest adds a rule by which only this node admits a new client.
-func admitGuest(t *testing.T, d *database.Database, node *lab.Node) (remove func()) {
+func admitGuest(t *testing.T, d *database.Database, node *lab.Node) {
 	t.Helper()
-	remove = addLine(t, node, settingsFile(d, "pg_hba.conf"), "host postgres guest 192.0.2.0/24 trust")
+	addLine(t, node, settingsFile(d, "pg_hba.conf"), "host postgres guest 192.0.2.0/24 trust")
 	node.Run(t, "cssc-postgresql", "reload")
-
-	return remove
 }
 
 const (

@@ -42,7 +42,9 @@ func New(h *host.Host, saved port.Store, dial checker.Dialer) *Feature {
 	addLocalData(f, dial) // first, so that its writes begin in the same batch
 	h.Add(host.Hooks{Follow: f.inSync.serve, Hold: f.inSync.hold, Elected: func(election.Event, error) bool { return f.inSync.isWaiting() }})
 	h.Add(host.Hooks{Start: f.standby.restore, Follow: f.standby.follow, Deadline: f.standby.deadline, Hold: f.standby.hold})
-	h.Add(host.Hooks{Follow: f.replicas.follow, Deadline: f.replicas.deadline, Hold: f.replicas.hold, Describe: f.describe, Annotate: f.annotate})
+	h.Add(host.Hooks{
+		Follow: f.replicas.follow, Deadline: f.replicas.deadline, Hold: f.replicas.hold, Describe: f.describe, Annotate: f.annotate,
+	})
 	f.setAside = setAsidePart{Feature: f, reports: map[clusterview.ReplicaSource]setAsideReport{}}
 	spec.Name = "set-aside"
 	f.setAside.method = peer.Register(h.Peers, spec, f.setAside.handle)

@@ -253,11 +253,11 @@ python-check: ## types of the Python package, its tests and its example (needs m
 	@cd contrib/python && mypy
 
 .PHONY: cockpit-check
-cockpit-check: ## linter of the Cockpit page (needs node 18 with npx)
-	@cd contrib/cockpit && npx --yes @biomejs/biome@2.6.11 check . ../../integration/browser
+cockpit-check: ## linter of the Cockpit page (needs Node.js 26 with npx)
+	@cd contrib/cockpit && npx --yes @biomejs/biome@2.6.13 check . ../../integration/browser
 
 .PHONY: cockpit-test
-cockpit-test: ## unit tests of the Cockpit page (needs node 18)
+cockpit-test: ## unit tests of the Cockpit page (needs Node.js 26)
 	@cd contrib/cockpit && node --test test/*.test.js
 
 PROMTOOL := $(or $(shell command -v promtool),$(BUILD)/promtool/usr/bin/promtool)
@@ -277,10 +277,10 @@ $(BUILD)/promtool/usr/bin/promtool:
 # ---- with root: real systemd ---------------------------------------------------------
 
 LAB_TOOLS := systemd-nspawn=systemd-container debootstrap=debootstrap nft=nftables ip=iproute2
-TEST_TOOLS := $(BUILD_TOOLS) $(LAB_TOOLS) dbus-daemon=dbus c++=g++ valgrind=valgrind node=nodejs \
+TEST_TOOLS := $(BUILD_TOOLS) $(LAB_TOOLS) dbus-daemon=dbus c++=g++ valgrind=valgrind \
   /usr/lib/python3/dist-packages/dbus=python3-dbus /usr/lib/python3/dist-packages/gi=python3-gi \
   ipmi_sim=openipmi ipmitool=ipmitool
-LINT_TOOLS := mandoc=mandoc mypy=mypy npx=npm
+LINT_TOOLS := mandoc=mandoc mypy=mypy
 ALL_TOOLS  := $(TEST_TOOLS) $(LINT_TOOLS) /usr/sbin/fence_virsh=fence-agents \
   rumur=rumur lintian=lintian rpm=rpm chromium-headless-shell=chromium-headless-shell
 

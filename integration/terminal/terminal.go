@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/charmbracelet/x/vt"
+	"charm.land/cvt"
 	"github.com/creack/pty"
 )
 
@@ -41,7 +41,7 @@ type Terminal struct {
 	// replaced when text grows.
 	mu     sync.Mutex
 	text   bytes.Buffer
-	window *vt.Emulator
+	window *cvt.Emulator
 	grown  chan struct{}
 }
 
@@ -54,7 +54,7 @@ func Start(tb testing.TB, command *exec.Cmd) *Terminal {
 	}
 	r := &Terminal{
 		t: tb, command: command, file: file, ended: make(chan struct{}), grown: make(chan struct{}),
-		window: vt.NewEmulator(Width, Height),
+		window: cvt.NewEmulator(Width, Height),
 	}
 	go r.read()
 	var answers sync.WaitGroup

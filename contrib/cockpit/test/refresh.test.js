@@ -1,20 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 import assert from "node:assert/strict";
-import { beforeEach, test } from "node:test";
+import { beforeEach, mock, test } from "node:test";
 import { refresher } from "../refresh.js";
 
-let busy, hidden, reads, details, refresh;
-
-// The timers of the page. The clock of node:test needs Node 20, and Debian 12 has 18.
-const timers = new Map();
-let unsettledReads = 0;
-let now = 0;
-let last = 0;
-globalThis.setTimeout = (call, delay) => timers.set(++last, { call, at: now + delay }) && last;
-globalThis.clearTimeout = (timer) => timers.delete(timer);
+let busy, hidden, reads, details, unsettledReads, refresh;
 
 beforeEach(() => {
-	timers.clear();
+	mock.timers.reset();
+	mock.timers.enable({ apis: ["setTimeout"] });
 	[busy, hidden, reads, details, unsettledReads] = [false, false, 0, 0, 0];
 	refresh = refresher({
 		isHidden: () => hidden,
@@ -28,10 +21,8 @@ beforeEach(() => {
 
 // pass lets time pass in steps, so that each timer can start the next one.
 async function pass(time) {
-	for (const end = now + time; now < end; now += 50) {
-		for (const [timer, { call, at }] of [...timers]) {
-			if (at <= now && timers.delete(timer)) call();
-		}
+	for (let left = time; left > 0; left -= 50) {
+		mock.timers.tick(50);
 		await new Promise(setImmediate);
 	}
 }

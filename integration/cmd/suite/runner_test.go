@@ -14,7 +14,7 @@ import (
 func useModule(t *testing.T, tests map[string]string) {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	files := map[string]string{"go.mod": "module " + module + "\ngo 1.26\n"}
+	files := map[string]string{"go.mod": "module " + module + "\ngo 1.27\n"}
 	for name, text := range tests {
 		files[name+"/x_test.go"] = "package x\nimport (\"os\"; \"testing\")\nvar _ = os.Exit\n" + text
 	}

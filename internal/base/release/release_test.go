@@ -35,7 +35,7 @@ func TestEveryWayToBuildGivesTheSameVersion(t *testing.T) {
 	shell(t, "../../..", `mkdir -p "$1/clone" && cp --parents contrib/packages/version.sh internal/base/release/.gitattributes "$1/clone"`, folder)
 	clone := filepath.Join(folder, "clone")
 	shell(t, clone, `echo '$Format:%ct %H %(describe:tags=true,match=v[0-9]*)$' >internal/base/release/COMMIT; echo 0.3.0 >internal/base/release/VERSION
-		printf 'module example.org/m\ngo 1.26\n' >go.mod
+		printf 'module example.org/m\ngo 1.27\n' >go.mod
 		echo 'package main; import "runtime/debug"; func main() { i, _ := debug.ReadBuildInfo(); print(i.Main.Version) }' >main.go`)
 	const commit = `git add -A; GIT_COMMITTER_DATE=$1 git commit -qm change --allow-empty; `
 	for _, step := range []struct{ name, script, time, want string }{

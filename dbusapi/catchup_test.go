@@ -31,7 +31,7 @@ func TestClientCatchesUp(t *testing.T) {
 		}
 	}
 	pending := []levels.InvocationView{{Tag: 7, Registration: r, Position: r.Position, CatchUp: true}}
-	rows := pendingRows(newSnapshot(&Status{View: levels.View{Pending: pending}}), &call{sender: string(r.Client)})
+	rows := pendingRows(newSnapshot(&Status{Pending: pending}), &call{sender: string(r.Client)})
 	if row := rows.([]invocationRow)[0]; row.Flags != 8 {
 		t.Errorf("the list has %+v", row)
 	}

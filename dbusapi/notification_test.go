@@ -53,7 +53,7 @@ func TestClientGetsNotifications(t *testing.T) {
 	}
 
 	pending := levels.InvocationView{Tag: 7, Registration: lb, Position: lb.Position, Peer: lostPeer(), Initial: true}
-	rows := pendingRows(newSnapshot(&Status{View: levels.View{Pending: []levels.InvocationView{pending}}}), &call{sender: string(lb.Client)})
+	rows := pendingRows(newSnapshot(&Status{Pending: []levels.InvocationView{pending}}), &call{sender: string(lb.Client)})
 	row := rows.([]invocationRow)[0]
 	if got, valid := newInvocation(row, row.entry); !valid || got.Peer != lostPeer() || !got.Initial {
 		t.Errorf("the list has %+v", got)

@@ -138,10 +138,10 @@ func TestListsFoldAPrimary(t *testing.T) {
 	t.Parallel()
 	whole := levels.Registration{ID: 1, IsPrimary: true, Position: levels.Position{Sequence: levels.Promote, Level: 3}}
 	part := levels.Registration{ID: 2, IsPrimary: true, PartOf: 1, Position: levels.Position{Sequence: levels.Init, Level: 3}}
-	now := newSnapshot(&Status{View: levels.View{
+	now := newSnapshot(&Status{
 		Registrations: []levels.Registration{whole, part},
 		Pending:       []levels.InvocationView{{Registration: part, Position: part.Position, IsOwed: true}},
-	}})
+	})
 	if rows := registrationRows(now, nil).([]registrationRow); len(rows) != 1 || rows[0].Sequence != "primary" {
 		t.Errorf("the registrations are %+v", rows)
 	}

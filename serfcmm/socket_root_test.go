@@ -24,7 +24,7 @@ func TestFullSendBufferDropsPackets(t *testing.T) {
 	}
 	runtime.LockOSThread() // never unlocked, so that the thread and its namespace end with the test
 	must(unix.Unshare(unix.CLONE_NEWNET))
-	near := &netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "near"}, PeerName: "far"}
+	near := &netlink.Veth{Name: "near", PeerName: "far"}
 	must(netlink.LinkAdd(near))
 	far, err := netlink.LinkByName(near.PeerName)
 	must(err)

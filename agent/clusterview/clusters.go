@@ -37,7 +37,7 @@ func (b *builder) clusters() []levels.ClusterView {
 		at := slices.IndexFunc(all, func(c *cluster) bool { return c.id == member.Cluster })
 		if at < 0 {
 			at = len(all)
-			all = append(all, &cluster{id: member.Cluster, ClusterView: levels.ClusterView{HasOtherKey: true}})
+			all = append(all, &cluster{id: member.Cluster, HasOtherKey: true})
 		}
 		all[at].add(state.Node, member)
 	}

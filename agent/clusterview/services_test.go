@@ -36,7 +36,7 @@ func TestOutageLastsUntilAMasterServes(t *testing.T) {
 		}
 	}
 	unreported := &levels.Status{
-		View:  levels.View{Node: "n1", State: levels.StateUp, Role: levels.RoleVice, Master: "n2", MasterReady: true},
+		Node: "n1", State: levels.StateUp, Role: levels.RoleVice, Master: "n2", MasterReady: true,
 		Nodes: []levels.NodeView{{Node: "n2", Faults: []levels.Fault{{Kind: levels.FaultUnit, Name: "db.service"}}}},
 	}
 	if got := NextOutage(unreported, levels.Outage{}, levels.Outage{}, false).Text; got != "n2: db.service has failed" {
@@ -109,7 +109,7 @@ func TestOutageSaysWhatStillHolds(t *testing.T) {
 		t.Errorf("got %q, want %q", outage.Text, cause)
 	}
 	for isAlive, want := range map[bool]string{true: cause, false: "no master has served since the loss of n2"} {
-		other := &levels.Status{View: levels.View{Node: "n1", State: levels.StateUp}, Nodes: []levels.NodeView{{Node: "n2", Alive: isAlive}}}
+		other := &levels.Status{Node: "n1", State: levels.StateUp, Nodes: []levels.NodeView{{Node: "n2", Alive: isAlive}}}
 		if got := NextOutage(other, outage, levels.Outage{}, false).Text; got != want {
 			t.Errorf("n2 alive %t: got %q, want %q", isAlive, got, want)
 		}
@@ -117,7 +117,7 @@ func TestOutageSaysWhatStillHolds(t *testing.T) {
 }
 
 func TestWaitEndsWithItsReport(t *testing.T) {
-	standby := &levels.Status{View: levels.View{Node: "n2", State: levels.StateUp}, Nodes: []levels.NodeView{{Node: "n1", Alive: true}}}
+	standby := &levels.Status{Node: "n2", State: levels.StateUp, Nodes: []levels.NodeView{{Node: "n1", Alive: true}}}
 	wait := levels.Outage{Kind: levels.OutageFailure, Node: "n1", Text: "n1 waits until n3 has stopped", IsWait: true}
 	if got := NextOutage(standby, wait, wait, true); got != wait {
 		t.Errorf("while n1 reports the wait: got %+v", got)
@@ -129,7 +129,7 @@ func TestWaitEndsWithItsReport(t *testing.T) {
 
 func TestOutageNamesWhatBlocksTheNextMaster(t *testing.T) {
 	faults := []levels.Fault{{Kind: levels.FaultUnit, Name: "db.service", Text: "exit status 1"}}
-	held := &levels.Status{View: levels.View{Node: "n2", State: levels.StateUp, Role: levels.RoleMaster, Master: "n2", Faults: faults}}
+	held := &levels.Status{Node: "n2", State: levels.StateUp, Role: levels.RoleMaster, Master: "n2", Faults: faults}
 	before := levels.Outage{Node: "n1", Text: "n1: check link:eth0 fails"}
 	if got, want := NextOutage(held, before, levels.Outage{}, false).Text, "n2: db.service has failed: exit status 1"; got != want {
 		t.Errorf("got %q, want %q", got, want)

@@ -14,7 +14,7 @@ func TestReleasesBeforeSevenAreTooOld(t *testing.T) {
 		"0.7.0-20270105": false, "0.10.0": false, "1.0.0": false,
 	} {
 		for _, isAlive := range []bool{true, false} {
-			b := builder{Input: Input{Version: "own", GossipStates: []levels.GossipState{{Node: "n2", Alive: isAlive, Version: version}}}}
+			b := builder{Version: "own", GossipStates: []levels.GossipState{{Node: "n2", Alive: isAlive, Version: version}}}
 			if got := b.isTooOld("n2"); got != (want && isAlive) {
 				t.Errorf("version %q, alive %t: got %t", version, isAlive, got)
 			}

@@ -51,9 +51,9 @@ func (f *fake) Traffic() Traffic { return Traffic{Sent: 7} }
 // newMaster returns the source of a master in term 5 with an endless lease.
 func newMaster() *fake {
 	f := &fake{remains: 1500 * time.Millisecond, stuck: make(chan struct{})}
-	f.snapshot.Store(&levels.Status{View: levels.View{
-		Node: "n1", Cluster: "lab", State: levels.StateUp, Role: levels.RoleMaster, Term: 5, Master: "n1", Ready: true, MasterReady: true,
-	}, Version: "test"})
+	f.snapshot.Store(&levels.Status{
+		Node: "n1", Cluster: "lab", State: levels.StateUp, Role: levels.RoleMaster, Term: 5, Master: "n1", Ready: true, MasterReady: true, Version: "test",
+	})
 	f.after.Store(1 << 60)
 	close(f.stuck)
 

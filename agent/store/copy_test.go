@@ -12,7 +12,7 @@ import (
 func TestCopiedVoteIsNoticed(t *testing.T) {
 	t.Parallel()
 	state := &election.State{
-		Voter: 1, Cluster: 1, Term: 1, Saves: 7, Seen: []election.SeenMark{{Node: "n2", Mark: election.Mark{Voter: 1<<64 - 1, Saves: 9}}},
+		Voter: 1, Cluster: 1, Term: 1, Saves: 7, Seen: []election.SeenMark{{Node: "n2", Voter: 1<<64 - 1, Saves: 9}},
 		Record: election.Record{RecordNumber: election.RecordNumber{Term: 1, Version: 1}, Voters: []election.Voter{{ID: 1, Votes: 1}}},
 		Value:  election.Value{Stamp: election.Stamp{Term: 1, Serial: 1, Digest: election.DigestOf("{}")}, Data: "{}"},
 	}

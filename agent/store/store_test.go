@@ -184,7 +184,7 @@ func TestDamagedDurableStateIsRestoredFromHistory(t *testing.T) {
 	if state, err := s.LoadDurable(); err != nil || *state != (DurableState{Term: 9, Run: 30, Boots: 3}) {
 		t.Fatalf("LoadDurable = %+v, %v; want what was saved", state, err)
 	}
-	if err := s.AppendHistory(HistoryEntry{RunRecord: levels.RunRecord{Run: 29, Term: 8, Sequence: levels.Init}}); err != nil {
+	if err := s.AppendHistory(HistoryEntry{Run: 29, Term: 8, Sequence: levels.Init}); err != nil {
 		t.Fatal(err)
 	}
 	path := filepath.Join(dir, "var", "state.json")
@@ -212,7 +212,7 @@ func TestHistoryIsBoundedAndRobust(t *testing.T) {
 		t.Fatalf("History of a new node = %v, %v", entries, err)
 	}
 	for run := levels.RunNumber(1); run <= 64; run++ {
-		entry := HistoryEntry{RunRecord: levels.RunRecord{Run: run, Sequence: levels.Init}, StartedAt: time.Unix(1, 0), EndedAt: time.Unix(2, 0)}
+		entry := HistoryEntry{Run: run, Sequence: levels.Init, StartedAt: time.Unix(1, 0), EndedAt: time.Unix(2, 0)}
 		if err := s.AppendHistory(entry); err != nil {
 			t.Fatal(err)
 		}
@@ -253,7 +253,7 @@ func TestHistoryIsBoundedAndRobust(t *testing.T) {
 	if got := runs(3); got != "64 62 61" {
 		t.Errorf("with a damaged line: %s, want 64 62 61", got)
 	}
-	if err := s.AppendHistory(HistoryEntry{RunRecord: levels.RunRecord{Run: 65, Sequence: levels.Shut}}); err != nil {
+	if err := s.AppendHistory(HistoryEntry{Run: 65, Sequence: levels.Shut}); err != nil {
 		t.Fatal(err)
 	}
 	if got := runs(2); got != "65 64" {
@@ -272,7 +272,7 @@ func TestHistoryOfLargeRunsIsComplete(t *testing.T) {
 		for i := range level.Participants {
 			level.Participants[i] = levels.Participant{Name: fmt.Sprintf(`service-%d,"levels":[`, i), Reason: `,"incarnation":`, Position: levels.Position{Sequence: levels.Init}}
 		}
-		entry := HistoryEntry{RunRecord: levels.RunRecord{Run: run, Sequence: levels.Init, Reason: `,"levels":[`, Levels: []levels.LevelRecord{level}}, Incarnation: "boot-1"}
+		entry := HistoryEntry{Run: run, Sequence: levels.Init, Reason: `,"levels":[`, Levels: []levels.LevelRecord{level}, Incarnation: "boot-1"}
 		if err := s.AppendHistory(entry); err != nil {
 			t.Fatal(err)
 		}
@@ -323,7 +323,7 @@ func checkDocuments(t *testing.T, s *Store) {
 		t.Fatal(err)
 	}
 	for run := levels.RunNumber(65); run <= 80; run++ { // the file is shortened on the way
-		if err := s.AppendHistory(HistoryEntry{RunRecord: levels.RunRecord{Run: run, Sequence: levels.Init}}); err != nil {
+		if err := s.AppendHistory(HistoryEntry{Run: run, Sequence: levels.Init}); err != nil {
 			t.Fatal(err)
 		}
 		check(2, int(run), int(run)-1)
@@ -333,7 +333,7 @@ func checkDocuments(t *testing.T, s *Store) {
 	}
 	s.documents.forget()
 	for run := levels.RunNumber(55); run <= 64; run++ {
-		if err := s.AppendHistory(HistoryEntry{RunRecord: levels.RunRecord{Run: run, Sequence: levels.Init}}); err != nil {
+		if err := s.AppendHistory(HistoryEntry{Run: run, Sequence: levels.Init}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -201,7 +201,7 @@ func (r *voteRecord) state(data string) election.State {
 		IsCopy: r.IsCopy, Saves: r.Saves, Seen: r.Seen,
 	}
 	if v := r.Value; v != nil {
-		state.Value = election.Value{Stamp: election.Stamp{Term: v.Term, Serial: v.Serial, Digest: election.DigestOf(data)}, Data: data}
+		state.Value = election.Value{Term: v.Term, Serial: v.Serial, Digest: election.DigestOf(data), Data: data}
 		state.Pause = election.PauseTimer(v.Pause)
 	}
 	if r.Record == nil {

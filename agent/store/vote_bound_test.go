@@ -19,7 +19,7 @@ func TestVoteFileKeepsTheViceBound(t *testing.T) {
 
 func TestVoteFileKeepsThatItsClusterIsReplaced(t *testing.T) {
 	saved := New(Options{RunDir: t.TempDir(), StateDir: t.TempDir()})
-	record := election.Record{RecordNumber: election.RecordNumber{Term: 1, Version: 1}, Voters: []election.Voter{{ID: 1, Node: "n1", Votes: 1}}}
+	record := election.Record{Term: 1, Version: 1, Voters: []election.Voter{{ID: 1, Node: "n1", Votes: 1}}}
 	if err := saved.SaveVote(&election.State{Voter: 1, Cluster: 1, Record: record, ReplacedBy: "n3", OutdatedBy: "n2"}); err != nil {
 		t.Fatal(err)
 	}

@@ -16,9 +16,9 @@ import (
 // voteIn returns a state of format 3, or of format 2 without data.
 func voteIn(term election.Term, data string) *election.State {
 	state := &election.State{Voter: 9, Cluster: 5, Term: term, Promised: election.Identity{Node: "n2", Voter: 4}, PromisedTerm: term}
-	state.Record = election.Record{RecordNumber: election.RecordNumber{Term: 1, Version: 1}, Voters: []election.Voter{{ID: 9, Node: "n1", Votes: 1}}}
+	state.Record = election.Record{Term: 1, Version: 1, Voters: []election.Voter{{ID: 9, Node: "n1", Votes: 1}}}
 	if data != "" {
-		state.Value = election.Value{Stamp: election.Stamp{Term: 1, Serial: uint64(term), Digest: election.DigestOf(data)}, Data: data}
+		state.Value = election.Value{Term: 1, Serial: uint64(term), Digest: election.DigestOf(data), Data: data}
 	}
 
 	return state

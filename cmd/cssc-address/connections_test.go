@@ -22,7 +22,7 @@ func TestOnlyConnectionsToTheAddressAreReset(t *testing.T) {
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		t.Fatal(err)
 	}
-	loopback := &netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: 1}}
+	loopback := &netlink.Device{Index: 1}
 	second, _ := netlink.ParseAddr("2001:db8::1/128")
 	second.Flags = unix.IFA_F_NODAD
 	if err := errors.Join(netlink.LinkSetUp(loopback), netlink.AddrAdd(loopback, second)); err != nil {

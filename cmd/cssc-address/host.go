@@ -238,7 +238,7 @@ func (s *systemHost) set(lifetime time.Duration) (err error) {
 		device = s.macvlan.Index
 	}
 	if s.request.Link != device && s.file.File != nil {
-		record := unitRequest{request: request{Link: device}}
+		record := unitRequest{Link: device}
 		if s.instance != ip.String() {
 			record = unitRequest{Links: map[netip.Addr]int{ip: device}}
 		}

@@ -279,7 +279,7 @@ func (k *kernel) route(ip netip.Prefix, link int) error {
 }
 
 func addressMessage(entry netip.Prefix, link int) *nl.IfAddrmsg {
-	return &nl.IfAddrmsg{IfAddrmsg: unix.IfAddrmsg{Family: family(entry.Addr()), Prefixlen: uint8(entry.Bits()), Index: uint32(link)}}
+	return &nl.IfAddrmsg{Family: family(entry.Addr()), Prefixlen: uint8(entry.Bits()), Index: uint32(link)}
 }
 
 func numberAttribute(kind, value int) *nl.RtAttr {

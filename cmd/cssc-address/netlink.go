@@ -28,7 +28,7 @@ type queuedChange struct {
 
 // change sends a request. Those of other goroutines that are ready to run share its system call.
 func (k *kernel) change(kind, flags int, parts ...nl.NetlinkRequestData) error {
-	message := nl.NetlinkRequest{NlMsghdr: unix.NlMsghdr{Type: uint16(kind), Flags: uint16(flags | unix.NLM_F_REQUEST)}, Data: parts}
+	message := nl.NetlinkRequest{Type: uint16(kind), Flags: uint16(flags | unix.NLM_F_REQUEST), Data: parts}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.sequence++

@@ -102,7 +102,7 @@ func (s *testServer) start() (heldAddress, <-chan error) {
 func (s *testServer) startAndAdd() heldAddress {
 	s.t.Helper()
 	held, result := s.start()
-	err := held.file.add(unitRequest{request: request{Link: 7}})
+	err := held.file.add(unitRequest{Link: 7})
 	held.onReady()
 	if err = errors.Join(err, <-result); err != nil || held.request.IP != s.request.IP || held.request.Role != "vice" || !held.request.Force {
 		s.t.Fatalf("start: %v, and the holder got %+v", err, held.request)
@@ -168,7 +168,7 @@ func TestNextHolderResumes(t *testing.T) {
 	exit()
 	exit = s.run()
 	held := <-s.held
-	if err := held.file.add(unitRequest{request: request{Link: 8}}); err != nil || held.request != s.request.request {
+	if err := held.file.add(unitRequest{Link: 8}); err != nil || held.request != s.request.request {
 		t.Errorf("%v, the next holder got %+v, want %+v", err, held.request, s.request)
 	}
 	exit()

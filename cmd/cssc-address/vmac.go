@@ -178,7 +178,7 @@ func (m *macvlans) sweep() error {
 			return false
 		}
 		clear(m.checked)
-		if failed := netlink.LinkDel(&netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: one.Index}}); !isGone(failed) {
+		if failed := netlink.LinkDel(&netlink.Device{Index: one.Index}); !isGone(failed) {
 			err = errors.Join(err, fmt.Errorf("remove %s: %w", one.Name, failed))
 		}
 

@@ -301,7 +301,7 @@ func TestSetupAsksWritesAndSaysEverything(t *testing.T) {
 		"wipefs --no-act --noheadings --output TYPE /dev/disk", "drbdadm sh-minor all", "drbdadm dump data",
 		loading+"drbdadm get-gi data", strings.TrimSpace(loading+loading))
 	text, err := replicated.EncodeToken(token{
-		config: config{Name: "data", Peer: "n1", Mount: n.config.Mount, Options: "ro"}, Node: "n2", Size: minSize,
+		Name: "data", Peer: "n1", Mount: n.config.Mount, Options: "ro", Node: "n2", Size: minSize,
 		link: link{testMinor, netip.MustParseAddrPort("127.0.0.2:2"), netip.MustParseAddrPort("127.0.0.1:1"), "md5", "key"},
 	})
 	n.must(err)
@@ -348,7 +348,7 @@ func TestJoinReadsItsTokenAndStopsAtAFailure(t *testing.T) {
 	n := newCluster(t, "n2", "n2")
 	changed(showInSync)(n)
 	address := netip.MustParseAddrPort("127.0.0.1:0")
-	text, err := replicated.EncodeToken(token{config: n.config, link: link{Local: address, Remote: address}, Node: "n1", Size: 1})
+	text, err := replicated.EncodeToken(token{config: n.config, Local: address, Remote: address, Node: "n1", Size: 1})
 	n.must(err)
 	n.fail("drbdadm create-md")
 	for flags, want := range map[string]string{"": creating, "--token -": creating, "--token wrong": ""} {

@@ -166,7 +166,7 @@ func TestDataAreNotDestroyedUnasked(t *testing.T) {
 		{ext4(1, 1), false, false, "no room"},
 		{contentOf(size, zeros, zeros, []string{"drbd", "ext4"}), false, false, "adopt"},
 	} {
-		d := newDisk{storage: storage{device: "/dev/vdb", mayOverwrite: c.mayOverwrite}, mayFormat: c.mayFormat}
+		d := newDisk{device: "/dev/vdb", mayOverwrite: c.mayOverwrite, mayFormat: c.mayFormat}
 		if err := d.judge(c.data, size-metadataSize(size)); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: got %v", c, err)
 		}
@@ -176,7 +176,7 @@ func TestDataAreNotDestroyedUnasked(t *testing.T) {
 func TestTokenIsChecked(t *testing.T) {
 	t.Parallel()
 	address := netip.MustParseAddrPort("192.0.2.1:7788")
-	valid := token{config: config{Name: "data", Peer: "n1", Mount: "/srv/my 100%"}, link: link{1, address, address, "sha256", "k"}, Node: "n2", Size: 1}
+	valid := token{Name: "data", Peer: "n1", Mount: "/srv/my 100%", link: link{1, address, address, "sha256", "k"}, Node: "n2", Size: 1}
 	text, _ := replicated.EncodeToken(valid)
 	if got, err := decodeToken(text); err != nil || got != valid || !strings.Contains(got.mountUnitText(1), "Where=/srv/my 100%%\n") {
 		t.Errorf("got %+v, %v", got, err)
@@ -206,7 +206,7 @@ func TestDiskFollowsItsGroup(t *testing.T) {
 		"db": {"cssc-master-0@db.target", " --group db", "group = \"db\"\n"},
 	} {
 		first := config{Name: "data", Peer: "n1", Mount: "/srv", Group: group}
-		text, _ := replicated.EncodeToken(token{config: first, link: link{Local: address, Remote: address}, Size: 1})
+		text, _ := replicated.EncodeToken(token{config: first, Local: address, Remote: address, Size: 1})
 		joined, err := decodeToken(text)
 		if saved, _ := toml.Marshal(joined.config); err != nil || string(saved) != "peer = \"n1\"\nmount = \"/srv\"\n"+want.line {
 			t.Errorf("%s: %v, saved as\n%s", group, err, saved)

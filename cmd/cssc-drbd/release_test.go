@@ -76,13 +76,15 @@ func TestRemainingUnitsStopFromTheTop(t *testing.T) {
 	service := func(unit string, role levels.Role, level levels.Level, isWanted bool) levels.ServiceView {
 		return levels.ServiceView{Kind: levels.ServiceUnit, Unit: unit, Target: levels.RoleTarget(role, level), Wanted: isWanted}
 	}
-	status := levels.Status{Services: []levels.ServiceView{
-		service("srv-data.mount", levels.RoleMaster, 0, true), service("a.service", levels.RoleMaster, 0, true),
-		service("b.slice", levels.RoleMaster, 0, true), service("both.service", levels.RoleMaster, 1, true),
-		service("db.service", levels.RoleMaster, 1, true), service("stopped.service", levels.RoleMaster, 2, false),
-		service("vice.service", levels.RoleVice, 0, true),
-	}}
-	status.Members = []levels.MemberView{{Unit: "both.service", Target: levels.RoleTarget(levels.RoleVice, 1)}}
+	status := levels.Status{
+		Services: []levels.ServiceView{
+			service("srv-data.mount", levels.RoleMaster, 0, true), service("a.service", levels.RoleMaster, 0, true),
+			service("b.slice", levels.RoleMaster, 0, true), service("both.service", levels.RoleMaster, 1, true),
+			service("db.service", levels.RoleMaster, 1, true), service("stopped.service", levels.RoleMaster, 2, false),
+			service("vice.service", levels.RoleVice, 0, true),
+		},
+		Members: []levels.MemberView{{Unit: "both.service", Target: levels.RoleTarget(levels.RoleVice, 1)}},
+	}
 	want := [][]string{systemctl("stop", "--", "db.service"), systemctl("stop", "--", "b.slice", "a.service")}
 	if got := remainingStops(&status); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %q, want %q", got, want)

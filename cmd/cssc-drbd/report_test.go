@@ -39,18 +39,18 @@ func TestANodeSaysWhyItCannotServe(t *testing.T) {
 		"a standby":             {facts{Kernel: sound}, "", ""},
 		"not yet attached":      {facts{}, "", ""},
 		"rejected files":        {facts{Kernel: sound}, "rejected", "rejected"},
-		"the same on a primary": {facts{Kernel: mirror.Kernel{Disk: mirror.UpToDate, IsPrimary: true}}, "rejected", ""},
+		"the same on a primary": {facts{Disk: mirror.UpToDate, IsPrimary: true}, "rejected", ""},
 		"a failed disk":         {facts{IsMarked: true}, "", "vdb has failed; see"},
-		"that of a master":      {facts{Kernel: mirror.Kernel{IsPrimary: true}, View: member}, "", "vdb has failed; see"},
-		"an abandoned disk":     {facts{Kernel: mirror.Kernel{IsPrimary: true}}, "", ""},
+		"that of a master":      {facts{IsPrimary: true, View: member}, "", "vdb has failed; see"},
+		"an abandoned disk":     {facts{IsPrimary: true}, "", ""},
 		"a disk that is back":   {facts{Kernel: sound, IsMarked: true}, "", "is not yet in sync with n2"},
 		"no set":                {facts{Kernel: sound, View: master(mirror.Set{})}, "", advice.NoSetForPrimary},
-		"no set, half a copy":   {facts{Kernel: mirror.Kernel{Disk: mirror.Inconsistent}, View: master(mirror.Set{})}, "", "not in the in-sync"},
+		"no set, half a copy":   {facts{Disk: mirror.Inconsistent, View: master(mirror.Set{})}, "", "not in the in-sync"},
 		"no member":             {facts{Kernel: sound, View: master(mirror.Set{HasPeer: true})}, "", "not in the in-sync set"},
 		"a lost cache":          {facts{Kernel: consistent, View: member, IsUnflushed: true}, "", "may lack the last writes"},
-		"half a copy":           {facts{Kernel: mirror.Kernel{Disk: mirror.Inconsistent}, View: member}, "", "cssc-drbd salvage data"},
-		"another primary":       {facts{Kernel: mirror.Kernel{Disk: mirror.UpToDate, IsPeerPrimary: true}, View: member}, "", "has not released"},
-		"an outdated copy":      {facts{Kernel: mirror.Kernel{Disk: mirror.Outdated}, View: member}, "", "the copy on vdb is incomplete"},
+		"half a copy":           {facts{Disk: mirror.Inconsistent, View: member}, "", "cssc-drbd salvage data"},
+		"another primary":       {facts{Disk: mirror.UpToDate, IsPeerPrimary: true, View: member}, "", "has not released"},
+		"an outdated copy":      {facts{Disk: mirror.Outdated, View: member}, "", "the copy on vdb is incomplete"},
 		"no known reason":       {facts{Kernel: consistent, View: member}, "", "it takes too long"},
 	} {
 		got := reporter(&c.facts, findings{unreadable: c.unreadable}).problem(&c.facts)
@@ -110,10 +110,10 @@ func TestThePeerLearnsTheStateOfThisCopy(t *testing.T) {
 		facts mirror.Facts
 		want  rows
 	}{
-		"a standby":     {mirror.Facts{Kernel: mirror.Kernel{Link: mirror.LinkUp, Disk: mirror.UpToDate}}, rows{own("secondary")}},
+		"a standby":     {mirror.Facts{Link: mirror.LinkUp, Disk: mirror.UpToDate}, rows{own("secondary")}},
 		"a primary":     {mirror.Facts{Kernel: primary}, rows{own("primary, disconnected"), lagging}},
 		"a kept peer":   {mirror.Facts{Kernel: primary, IsPeerKept: true}, rows{own("primary, disconnected"), kept}},
-		"a failed disk": {mirror.Facts{Kernel: mirror.Kernel{IsPrimary: true}, IsMarked: true}, rows{own("primary, no disk, incomplete")}},
+		"a failed disk": {mirror.Facts{IsPrimary: true, IsMarked: true}, rows{own("primary, no disk, incomplete")}},
 	} {
 		s := reporter(&c.facts, findings{})
 		s.publish(t.Context(), new(statusOf("n1", "")), state{Kernel: c.facts.Kernel, outOfSync: 1}, c.facts.IsDamaged(), "")

@@ -183,9 +183,9 @@ func TestATokenNeedsEachPart(t *testing.T) {
 	address := netip.MustParseAddrPort("192.0.2.1:7788")
 	c := config{Name: "data", Mount: "/srv"}
 	for _, invalid := range []token{
-		{config: c, link: link{Local: address, Remote: address}},
-		{config: c, link: link{Local: address}, Size: 1},
-		{config: c, link: link{Remote: address}, Size: 1},
+		{config: c, Local: address, Remote: address},
+		{config: c, Local: address, Size: 1},
+		{config: c, Remote: address, Size: 1},
 	} {
 		text, _ := replicated.EncodeToken(invalid)
 		if _, err := decodeToken(text); !strings.Contains(textOf(err), "the token is incomplete") {
@@ -232,7 +232,7 @@ func TestDataThatCannotBeKeptAreNamed(t *testing.T) {
 		{0, "xfs", 2049}:  full,
 		{0, "ext4", 2049}: full + ", or run: e2fsck -f vdb && resize2fs vdb 2K",
 	} {
-		n.wantLines(textOf((&newDisk{storage: storage{device: "vdb"}}).judge(data, 2048)), want)
+		n.wantLines(textOf((&newDisk{device: "vdb"}).judge(data, 2048)), want)
 	}
 }
 

@@ -178,7 +178,7 @@ func TestTheTokenHasTheViewOfThePeer(t *testing.T) {
 
 func (n *node) runJoin(to levels.NodeID, size int64, line string) error {
 	address := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), n.freePort())
-	text, err := replicated.EncodeToken(token{config: n.config, link: link{Local: address, Remote: address}, Node: to, Size: size})
+	text, err := replicated.EncodeToken(token{config: n.config, Local: address, Remote: address, Node: to, Size: size})
 	n.must(err)
 	_, err = n.run(joinCommand(), "--token "+text+" "+line)
 

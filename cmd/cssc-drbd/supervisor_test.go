@@ -60,7 +60,7 @@ func TestTheWholeTextOfEachReport(t *testing.T) {
 		n.wantLines(s.problem(&c.facts), c.want)
 	}
 	status := statusOf("", "")
-	s := reporter(&facts{View: mirror.View{Set: mirror.Set{HasPeer: true}}, IsUnshared: true}, findings{})
+	s := reporter(&facts{Set: mirror.Set{HasPeer: true}, IsUnshared: true}, findings{})
 	n.wantLines(s.obstacle(&status, state{}), "its disk is kept, because it may have writes that n2 lacks; save it as cssc-drbd(8) says; "+
 		"to let the master overwrite it, run on n1: rm /var/lib/cssc-drbd/data.unshared")
 	s = reporter(&facts{}, findings{})
@@ -72,15 +72,15 @@ func TestTheWholeTextOfEachReport(t *testing.T) {
 		s.machine.Done(0, mirror.Connect, mirror.Result{})
 	}
 	n.wantLines(s.obstacle(&levels.Status{}, state{}), "DRBD keeps refusing the connection; for the reason, see: journalctl -k -g drbd")
-	s.publish(t.Context(), &status, state{Kernel: kernel{IsPrimary: true, Disk: mirror.UpToDate}}, false, "a problem")
+	s.publish(t.Context(), &status, state{IsPrimary: true, Disk: mirror.UpToDate}, false, "a problem")
 	report := s.report.Load()
 	n.wantLines(fmt.Sprintln(report.Problem, len(report.Replicas)), "a problem 1")
 	n.wantText(report.Replicas[0].Obstacle, "not an eligible node")
 	for lag, want := range map[int64]int64{0: 0, 1 << 20: 1 << 20, 1<<20 + 1: 2 << 20} {
-		s.publish(t.Context(), new(statusOf("n1", "")), state{Kernel: kernel{IsPrimary: true, Disk: mirror.UpToDate}, outOfSync: lag}, false, "")
+		s.publish(t.Context(), new(statusOf("n1", "")), state{IsPrimary: true, Disk: mirror.UpToDate, outOfSync: lag}, false, "")
 		n.wantLines(fmt.Sprint(s.report.Load().Replicas[1].LagBytes), fmt.Sprint(want))
 	}
-	n.wantLines(state{Kernel: kernel{Link: mirror.LinkUp, Disk: mirror.Inconsistent}, isTarget: true}.describe(), "resyncing, 0 %")
+	n.wantLines(state{Link: mirror.LinkUp, Disk: mirror.Inconsistent, isTarget: true}.describe(), "resyncing, 0 %")
 }
 
 func TestTheLogHasEachEventOnce(t *testing.T) {
@@ -171,7 +171,7 @@ func TestAnAnswerHasItsReason(t *testing.T) {
 	s := n.supervisor()
 	s.resource = &resource{device: "vdb"}
 	wantAnswer := func(want string) { n.agent.change(func() { n.wantLines(n.agent.answer, want) }) }
-	primary := mirror.Facts{Kernel: mirror.Kernel{IsPrimary: true}, MustRelease: true}
+	primary := mirror.Facts{IsPrimary: true, MustRelease: true}
 	s.releasedFor = callOf(levels.Demote)
 	if s.answer(t.Context(), s.releasedFor, &primary, "") {
 		t.Error("a release at work is answered")

@@ -11,7 +11,7 @@ import (
 
 func TestCompleteLogWithoutAStatusIsQueued(t *testing.T) {
 	t.Parallel()
-	i := &installation{config: config{DataDirectory: t.TempDir()}}
+	i := &installation{DataDirectory: t.TempDir()}
 	const inherited, archived, forgotten, current, recycled = "000000010000000000000005", "000000020000000000000006",
 		"000000020000000000000007", "000000020000000000000008", "000000020000000000000009"
 	if err := os.MkdirAll(i.archiveStatus(""), privateDirectoryMode); err != nil {

@@ -8,7 +8,7 @@ import (
 
 func TestUnfinishedCopyRemembersItsComparison(t *testing.T) {
 	t.Parallel()
-	i := &installation{config: config{DataDirectory: t.TempDir(), BinDirectory: t.TempDir()}}
+	i := &installation{DataDirectory: t.TempDir(), BinDirectory: t.TempDir()}
 	var data replica.Data
 	i.describeRemains(t.Context(), &record{IsIncomplete: true, Cleared: []string{i.DataDirectory}, Timeline: 3}, &data)
 	if data.Position.Timeline != 3 || data.KeepReason != "" {

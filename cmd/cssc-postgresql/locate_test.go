@@ -47,7 +47,7 @@ func TestServerIsFoundByThePackageOrByTheOptions(t *testing.T) {
 		n.expectError(err, c.failure)
 		if err == nil {
 			i.ConfigFile = strings.Replace(i.ConfigFile, n.root+"/link", n.DataDirectory, 1)
-			want := config{shared: shared{Version: 17}, DataDirectory: n.DataDirectory, ConfigFile: n.ConfigFile, BinDirectory: n.BinDirectory}
+			want := config{Version: 17, DataDirectory: n.DataDirectory, ConfigFile: n.ConfigFile, BinDirectory: n.BinDirectory}
 			n.expect("the installation", []any{i.config, i.owner}, []any{want, n.owner})
 		}
 	})

@@ -24,7 +24,7 @@ func TestOnlyWorthlessDataMayBeDeletedForACopy(t *testing.T) {
 		"an unarchived log": {false, []string{segment, ready}, "the only copy of log files that the archive lacks (1);"},
 		"commits and a log": {true, []string{segment, ready}, "the primary lacks, and of log files"},
 	} {
-		i := &installation{config: config{DataDirectory: t.TempDir()}}
+		i := &installation{DataDirectory: t.TempDir()}
 		for _, file := range c.files {
 			if err := os.MkdirAll(filepath.Dir(i.path(file)), privateDirectoryMode); err != nil {
 				t.Fatal(err)

@@ -21,7 +21,7 @@ func newSetup(master levels.NodeID, members ...levels.NodeID) *setup {
 	command := &cobra.Command{}
 	command.SetOut(io.Discard)
 	replicas := lists.Map(members, func(node levels.NodeID) levels.ReplicaView {
-		return levels.ReplicaView{ReplicaReport: levels.ReplicaReport{Node: node}, InSync: true}
+		return levels.ReplicaView{Node: node, InSync: true}
 	})
 	status := &levels.Status{}
 	status.Node = "n1"

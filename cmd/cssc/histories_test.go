@@ -47,10 +47,8 @@ func newRunRecord(run levels.RunNumber, sequence levels.Sequence, from, to level
 	started := levels.Instant(2 * time.Hour).Add(at)
 
 	return cli.Record{
-		RunRecord: levels.RunRecord{
-			Run: run, Sequence: sequence, Role: role, From: from, To: to, Outcome: "completed",
-			Started: started, Ended: started.Add(length), Levels: []levels.LevelRecord{},
-		},
+		Run: run, Sequence: sequence, Role: role, From: from, To: to, Outcome: "completed",
+		Started: started, Ended: started.Add(length), Levels: []levels.LevelRecord{},
 		Incarnation: "b1", StartedAt: begin.Format(time.RFC3339Nano), EndedAt: begin.Add(length).Format(time.RFC3339Nano),
 	}
 }

@@ -104,7 +104,7 @@ func TestListsAreNeverNull(t *testing.T) {
 	t.Parallel()
 	for _, document := range []any{
 		&levels.Status{},
-		levels.Status{View: levels.View{Run: &levels.RunView{}}},
+		levels.Status{Run: &levels.RunView{}},
 		[]levels.KeyView{{Key: "k"}},
 		[]string(nil),
 		status.ExplainDocument{Reasons: []diagnose.Reason{{}}},

@@ -90,7 +90,7 @@ func (d *stateDisk) mount() error {
 		return err
 	}
 	// With passthrough the kernel would write to the files directly.
-	options := &fs.Options{MountOptions: fuse.MountOptions{DisabledCapabilities: fuse.CAP_PASSTHROUGH}}
+	options := &fs.Options{DisabledCapabilities: fuse.CAP_PASSTHROUGH}
 	d.RawFileSystem = fs.NewNodeFS(root, options)
 
 	return serveFUSE(d.mountPoint, d, &options.MountOptions)

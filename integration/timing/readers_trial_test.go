@@ -59,7 +59,7 @@ func writeHistory(t *testing.T, folder string) {
 	t.Helper()
 	disk := store.New(store.Options{RunDir: t.TempDir(), StateDir: folder, HistoryRuns: 200})
 	for run := range levels.RunNumber(200) {
-		entry := store.HistoryEntry{RunRecord: levels.RunRecord{Run: run + 1, Sequence: levels.Init, Outcome: "completed"}, StartedAt: time.Now(), EndedAt: time.Now()}
+		entry := store.HistoryEntry{Run: run + 1, Sequence: levels.Init, Outcome: "completed", StartedAt: time.Now(), EndedAt: time.Now()}
 		for level := range 10 {
 			record := levels.LevelRecord{Level: levels.Level(level)}
 			for member := range 5 {

@@ -31,7 +31,7 @@ func Vote(state election.State, body []byte, self election.NodeID) (election.Sta
 	}
 	slices.Sort(saved.Voters)
 	state.Cluster = election.ClusterID(derivedID(saved.Voters, ""))
-	state.Record = election.Record{RecordNumber: election.RecordNumber{Term: saved.MasterTerm, Version: 1}}
+	state.Record = election.Record{Term: saved.MasterTerm, Version: 1}
 	ids := map[election.NodeID]election.VoterID{}
 	for _, node := range saved.Voters {
 		ids[node] = election.VoterID(derivedID(saved.Voters, node))

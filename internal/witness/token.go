@@ -64,8 +64,8 @@ func ParseToken(text string) (Token, error) {
 		return Token{}, ErrBadToken
 	}
 	t := Token{
-		Credential: Credential{Seed: data[idSize:seedEnd], Nodes: data[seedEnd:nodesEnd]},
-		ID:         hex.EncodeToString(data[:idSize]), Cluster: string(data[nodesEnd : len(data)-checksumSize]),
+		Seed: data[idSize:seedEnd], Nodes: data[seedEnd:nodesEnd],
+		ID: hex.EncodeToString(data[:idSize]), Cluster: string(data[nodesEnd : len(data)-checksumSize]),
 	}
 	if t.Text() != tokenPrefix+body {
 		return Token{}, ErrBadToken

@@ -101,7 +101,7 @@ func (r *randomHistory) nodesObserved() Event {
 		}
 		event := rapid.SampledFrom([]levels.PeerEvent{levels.PeerJoined, levels.PeerJoined, levels.PeerLeft, levels.PeerLost}).Draw(r.t, "event")
 		observed.Nodes = append(observed.Nodes, NodeObservation{
-			PeerChange: levels.PeerChange{Node: node, Address: string(node) + ".example", Event: event}, Boot: rapid.SampledFrom([]string{"", "a", "b"}).Draw(r.t, "boot"),
+			Node: node, Address: string(node) + ".example", Event: event, Boot: rapid.SampledFrom([]string{"", "a", "b"}).Draw(r.t, "boot"),
 			IsUnconfirmed: rapid.Bool().Draw(r.t, "unconfirmed"), IsUnseen: event != levels.PeerJoined && rapid.Bool().Draw(r.t, "unseen"),
 		})
 	}

@@ -28,10 +28,8 @@ func (m *Machine) startOperation(ev OperationRequested) error {
 	running := m.state.Operation
 	roleToRelease := m.roleToRelease(ev.Kind)
 	op := &OperationState{
-		OperationView: levels.OperationView{
-			ID: m.state.NextOperation, Kind: ev.Kind, Node: m.state.Config.Node, Mode: ev.Mode, To: ev.To,
-			By: ev.By, Reason: ev.Reason, Started: m.now, Unit: ev.Unit,
-		},
+		ID: m.state.NextOperation, Kind: ev.Kind, Node: m.state.Config.Node, Mode: ev.Mode, To: ev.To,
+		By: ev.By, Reason: ev.Reason, Started: m.now, Unit: ev.Unit,
 		Forced:            ev.isForced(),
 		IsUrgent:          ev.isUrgent(),
 		CallbacksOnly:     ev.CallbacksOnly,

@@ -66,9 +66,9 @@ func (m *Machine) assignUnits(units []string, id levels.TaskID, target levels.Ta
 	for _, unit := range units {
 		i, found := m.byMember[participantKey{target, unit, stop}]
 		if !found {
-			i = m.addParticipant(ParticipantState{Participant: levels.Participant{
+			i = m.addParticipant(ParticipantState{
 				Kind: levels.KindMember, Name: unit, Position: run.position(), Target: target, Stop: stop,
-			}})
+			})
 		}
 		m.reassign(i, id)
 		limit := m.effectiveTimeout(&run.Participants[i])
@@ -244,10 +244,10 @@ func (m *Machine) addLateMember(task Task, member levels.Member) {
 	if member.Unit == "" {
 		return
 	}
-	m.addParticipant(ParticipantState{Participant: levels.Participant{
+	m.addParticipant(ParticipantState{
 		Kind: levels.KindMember, Name: member.Unit, Position: m.state.Run.position(), Target: task.Target,
-		Stop: task.Stop, Outcome: levels.OutcomeRunning, Started: task.Since,
-	}, Task: task.ID, Busy: true})
+		Stop: task.Stop, Outcome: levels.OutcomeRunning, Started: task.Since, Task: task.ID, Busy: true,
+	})
 }
 
 // findTask returns an open task of the run, or nil.

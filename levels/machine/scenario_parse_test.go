@@ -458,7 +458,7 @@ func nodesOf(plain []string, named map[string]string) NodesObserved {
 	for _, name := range slices.Sorted(maps.Keys(named)) {
 		words := strings.Split(named[name], ",")
 		node := NodeObservation{
-			PeerChange:    levels.PeerChange{Node: levels.NodeID(name), Address: name + ".example", Event: levels.PeerEvent(words[0])},
+			Node: levels.NodeID(name), Address: name + ".example", Event: levels.PeerEvent(words[0]),
 			IsUnconfirmed: slices.Contains(words, "unconfirmed"), IsUnseen: slices.Contains(words, "unseen"),
 		}
 		for _, word := range words {

@@ -64,8 +64,8 @@ func handicapOf(faults []*Fault) (sum levels.Handicap) {
 // it, if there is one.
 func (g *gatherer) memberFault(member *levels.MemberView) (fault *Fault, isIdle bool, exemption levels.Rule) {
 	fault = &Fault{
-		Fault: levels.Fault{Kind: levels.FaultUnit, Name: member.Name(), Text: member.Reason},
-		Unit:  member.Unit, Target: member.Target, handicap: g.memberHandicap(member.Target, member.Unit),
+		Kind: levels.FaultUnit, Name: member.Name(), Text: member.Reason,
+		Unit: member.Unit, Target: member.Target, handicap: g.memberHandicap(member.Target, member.Unit),
 	}
 	isIdle = !member.Ended
 	if member.Component != "" { // its unit runs, and only the program knows what would help
@@ -108,7 +108,7 @@ func (g *gatherer) missingFaults() (faults []*Fault) {
 		if target == (levels.Target{}) {
 			continue
 		}
-		fault := &Fault{Fault: levels.Fault{Kind: levels.FaultMissing, Name: u.name, Text: u.missing.Reason}, Unit: u.name, Target: target}
+		fault := &Fault{Kind: levels.FaultMissing, Name: u.name, Text: u.missing.Reason, Unit: u.name, Target: target}
 		fault.handicap = g.memberHandicap(target, u.name)
 		if g.Role == levels.RoleMaster && g.runs(target, u.name, &g.Work) { // it serves until its next stop
 			fault.handicap = levels.HandicapMinor
@@ -169,8 +169,8 @@ func (g *gatherer) checkFaults() (faults []*Fault) {
 			continue
 		}
 		fault := &Fault{
-			Fault: levels.Fault{Kind: levels.FaultCheck, Name: c.Name, Text: c.Output},
-			Unit:  c.Unit, Target: target, handicap: g.checkHandicap(c, target), check: *c, timing: g.Timings[c.Name],
+			Kind: levels.FaultCheck, Name: c.Name, Text: c.Output,
+			Unit: c.Unit, Target: target, handicap: g.checkHandicap(c, target), check: *c, timing: g.Timings[c.Name],
 		}
 		if c.IsNotServing {
 			fault.Text = cmp.Or(fault.Text, c.Unit+" is being restarted")
@@ -216,7 +216,7 @@ func (g *gatherer) promoteFaults() []*Fault {
 		return nil
 	}
 	fault := &Fault{
-		Fault: levels.Fault{Kind: levels.FaultPromote, Name: backoff.Role.String(), Text: backoff.Reason}, handicap: levels.HandicapService,
+		Kind: levels.FaultPromote, Name: backoff.Role.String(), Text: backoff.Reason, handicap: levels.HandicapService,
 	}
 	if backoff.LastUntil != 0 { // resets weigh less than any service that does not work
 		fault.handicap = levels.HandicapHalfService - levels.HandicapMinor
@@ -234,7 +234,7 @@ func (g *gatherer) startFaults(shown map[string]int) (faults []*Fault) {
 	}
 	for _, name := range g.FailedStarts() {
 		if _, isShown := shown[name]; !isShown && g.isRequired(name) {
-			faults = append(faults, &Fault{Fault: levels.Fault{Kind: levels.FaultStart, Name: name, Text: "its last start has failed"}})
+			faults = append(faults, &Fault{Kind: levels.FaultStart, Name: name, Text: "its last start has failed"})
 		}
 	}
 	if len(faults) > 0 && len(g.faults) == 0 {
@@ -263,7 +263,7 @@ func (g *gatherer) exemptions() (decisions []levels.Decision) {
 			continue
 		}
 		if _, counts := g.checkedTarget(c.Unit); counts {
-			cause := &Fault{Fault: levels.Fault{Kind: levels.FaultCheck, Name: c.Name}, Unit: c.Unit}
+			cause := &Fault{Kind: levels.FaultCheck, Name: c.Name, Unit: c.Unit}
 			decisions = append(decisions, decide(g.Now, levels.RecoveryWait, cause, due{never, ruleNoVerdict}, ""))
 		}
 	}

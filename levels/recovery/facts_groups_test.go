@@ -10,7 +10,7 @@ import (
 func TestGroupsLearnWhyAUnitOfTheNodeWaits(t *testing.T) {
 	t.Parallel()
 	fault := func(unit string, isBlocking bool) *Fault {
-		return &Fault{Fault: levels.Fault{Kind: levels.FaultUnit, Name: unit}, Unit: unit, isBlocking: isBlocking}
+		return &Fault{Kind: levels.FaultUnit, Name: unit, Unit: unit, isBlocking: isBlocking}
 	}
 	blocker := fault("disk.service", true)
 	own := fault("web.service", false)
@@ -27,7 +27,7 @@ func TestGroupsLearnWhyAUnitOfTheNodeWaits(t *testing.T) {
 		"its own fault comes first":   {faults: []*Fault{own, blocker}, want: own.Fault},
 		"its own fault comes last":    {faults: []*Fault{blocker, own}, want: own.Fault},
 	} {
-		s := Supervision{Node: Node{Targets: &layout.Targets{}, IsReady: c.isReady}, Units: &Units{}}
+		s := Supervision{Targets: &layout.Targets{}, IsReady: c.isReady, Units: &Units{}}
 		if got := s.nodeUnit(&Facts{faults: c.faults}, "web.service", nil).Fault; got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}

@@ -70,7 +70,7 @@ func (p *PeerState) next(now levels.Instant, peer Peer) PeerState {
 // knownPeers returns the peers. Without an observation, the vice counts as fit.
 func (m *Memory) knownPeers(n *Node) []PeerState {
 	if !m.HasPeers && n.OtherVice != "" {
-		return []PeerState{{Peer: Peer{Node: n.OtherVice, CanTakeOver: true}}}
+		return []PeerState{{Node: n.OtherVice, CanTakeOver: true}}
 	}
 
 	return m.Peers

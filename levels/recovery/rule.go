@@ -37,9 +37,7 @@ func (d due) unless(isForbidden bool, rule levels.Rule) due {
 // decide describes a step for the status.
 func decide(now levels.Instant, action levels.RecoveryAction, f *Fault, when due, node levels.NodeID) levels.Decision {
 	d := levels.Decision{
-		RecoveryItem: levels.RecoveryItem{
-			Action: action, Unit: f.Unit, To: node, Damped: action == levels.RecoveryMove && when.rule == ruleFlapLimit,
-		},
+		Action: action, Unit: f.Unit, To: node, Damped: action == levels.RecoveryMove && when.rule == ruleFlapLimit,
 		Fault: levels.Fault{Kind: f.Kind, Name: f.Name}, Rule: when.rule, IsWithheld: when.at == never,
 	}
 	if when.at > now && !d.IsWithheld {

@@ -69,7 +69,7 @@ func (n *Facts) mastersVeto() due {
 // planMove returns the first move to a node that would serve better, to the best one if several are due. Without one it returns the
 // failback.
 func (n *Facts) planMove(faults []*Fault) Move {
-	best := Move{due: due{at: never}}
+	best := Move{at: never}
 	if !n.isMaster || n.mastersVeto().at == never {
 		return best
 	}
@@ -104,7 +104,7 @@ func (n *Facts) planFailback() Move {
 	})
 	switch {
 	case n.failback <= 0 || steady == nil && yielded == nil:
-		return Move{due: due{at: never}}
+		return Move{at: never}
 	case steady == nil: // a failback would undo what an operator has chosen
 		return Move{To: yielded.Node, due: due{never, ruleSwitchedOver}}
 	}

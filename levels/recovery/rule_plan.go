@@ -99,7 +99,7 @@ func (n *Facts) IsMoveDue(to levels.NodeID) bool {
 // EndsPromote decides about a promote to master in which a unit or callback that is no listed service has failed. The node gives the role
 // up unless that would interrupt clients, or let the next master undo a stop.
 func (n *Facts) EndsPromote() (_ levels.Decision, ends bool) {
-	cause := &Fault{Fault: levels.Fault{Kind: levels.FaultPromote, Name: levels.RoleMaster.String()}}
+	cause := &Fault{Kind: levels.FaultPromote, Name: levels.RoleMaster.String()}
 
 	return decide(n.now, levels.RecoveryMove, cause, due{rule: ruleFailedStart}, ""), !n.servesClients && !n.keepsStop && !n.hasKeptStopped
 }

@@ -12,7 +12,7 @@ import (
 
 // TakeOverStart makes a fault of a member that has failed in a run, which continues without it.
 func (s *Supervision) TakeOverStart(target levels.Target, name, reason string) {
-	s.supervise(name).course = course{at: s.Now, incident: incident{isOwed: true, start: startFailed}}
+	s.supervise(name).course = course{at: s.Now, isOwed: true, start: startFailed}
 	s.markFailed(target, name, reason)
 }
 
@@ -88,7 +88,7 @@ func (s *Supervision) DeferBlocked(target levels.Target, units []string, work *W
 		}
 		blocker := s.Blocker(target, name, work)
 		if e := s.of(name).endIn(target); blocker != "" && (e == nil || e.Outcome != levels.OutcomeFailed) { // its own failure says more
-			s.supervise(name).course = course{incident: incident{isOwed: true}}
+			s.supervise(name).course = course{isOwed: true}
 			s.listEnded(levels.MemberView{Unit: name, Target: target, Outcome: levels.OutcomeFailed, Reason: "it waits for " + blocker})
 		}
 

@@ -111,7 +111,7 @@ func (s *Supervision) listStopped(target levels.Target, member levels.Member) bo
 	}
 	member.Outcome = levels.OutcomeFailed
 	member.IsRequested = true
-	s.supervise(member.Unit).course = course{at: s.Now, incident: incident{isOwed: true, start: startInterrupted}}
+	s.supervise(member.Unit).course = course{at: s.Now, isOwed: true, start: startInterrupted}
 	s.SetOutcome(target, member)
 	s.listEnded(levels.MemberView{Unit: member.Unit, Target: target, Outcome: levels.OutcomeDone, Reason: member.Reason, Ended: true})
 	s.noteStop(&member)

@@ -107,7 +107,7 @@ func TestEvidenceIsForOneVoterAndItsTerms(t *testing.T) {
 	p.mustStep("n2", election.SuspectStopped{Suspect: suspect})
 	p.requireEvidence(suspect, election.EvidenceRelease)
 	p.requireEvidence(election.Suspect{Identity: suspect.Identity, Term: suspect.Term + 1}, election.EvidenceNone)
-	p.requireEvidence(election.Suspect{Identity: election.Identity{Node: "n1", Voter: 11}, Term: suspect.Term}, election.EvidenceNone)
+	p.requireEvidence(election.Suspect{Node: "n1", Voter: 11, Term: suspect.Term}, election.EvidenceNone)
 }
 
 // Goal: a vote proves that the earlier terms of its voter have ended. A refusal proves nothing, and a renewal refutes what was concluded.

@@ -144,7 +144,7 @@ func (m *Machine) holdViceLease() {
 		return
 	}
 	until := max(m.viceLease.Until, m.now.Add(m.config.masterLease(length)))
-	m.viceLease = viceLease{Lease: Lease{Term: m.lease.Term, From: m.now, Until: until}}
+	m.viceLease = viceLease{Term: m.lease.Term, From: m.now, Until: until}
 	g.holder = m.config.Self
 	g.freeAt = max(g.freeAt, m.now.Add(m.config.promiseLength(length)))
 }

@@ -59,8 +59,8 @@ func (m *Machine) found(why string, term Term) {
 		m.state.Cluster = m.newCluster
 	}
 	m.state.Record = Record{
-		RecordNumber: RecordNumber{Term: term, Version: 1},
-		Voters:       []Voter{{ID: m.state.Voter, Node: m.config.Self, Votes: 1}},
+		Term: term, Version: 1,
+		Voters: []Voter{{ID: m.state.Voter, Node: m.config.Self, Votes: 1}},
 	}
 	m.state.Term = max(m.state.Term, term)
 	m.state.Vote = Identity{}

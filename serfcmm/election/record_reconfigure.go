@@ -81,11 +81,11 @@ func (m *Machine) wishes() []wish {
 		me := node.ID == m.config.Self
 		switch {
 		case me && !m.isVoter(): // the master may need a vote to change those of the others
-			wishes = append(wishes, wish{Voter: Voter{ID: m.state.Voter, Node: node.ID}, wanted: node.Vote, answers: true})
+			wishes = append(wishes, wish{ID: m.state.Voter, Node: node.ID, wanted: node.Vote, answers: true})
 		case !node.Vote || len(wishes) >= MaxVoters:
 		case me || !m.mayGetVote(p):
 		case p.voter != 0 && m.state.Record.find(Identity{node.ID, p.voter}) < 0 && m.isAnswering(node.ID):
-			wishes = append(wishes, wish{Voter: Voter{ID: p.voter, Node: node.ID}, wanted: true, answers: true})
+			wishes = append(wishes, wish{ID: p.voter, Node: node.ID, wanted: true, answers: true})
 		}
 	}
 	m.wishList = wishes

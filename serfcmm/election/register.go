@@ -204,7 +204,7 @@ func (m *Machine) propose(base Stamp, data string) error {
 	case m.hasDraft() || m.ceasing:
 		return requestError(operation, ErrPending, "version %d", current.Serial+1)
 	}
-	next := Value{Stamp: Stamp{Serial: current.Serial + 1, Digest: DigestOf(data)}, Data: data}
+	next := Value{Serial: current.Serial + 1, Digest: DigestOf(data), Data: data}
 	if err := m.checkSuccessorOf(operation, next); err != nil {
 		return err
 	}

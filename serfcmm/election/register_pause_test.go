@@ -9,7 +9,7 @@ import (
 )
 
 func pauseValue(term election.Term, serial uint64, data string) election.Value {
-	return election.Value{Stamp: election.Stamp{Term: term, Serial: serial, Digest: election.DigestOf(data)}, Data: data}
+	return election.Value{Term: term, Serial: serial, Digest: election.DigestOf(data), Data: data}
 }
 
 // pausedVoter is n2, which has stored a pause of an hour for n1, the master of term 5.

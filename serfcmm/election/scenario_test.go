@@ -119,7 +119,7 @@ func (c *cluster) add(id election.NodeID) {
 func (c *cluster) form(first election.NodeID) {
 	c.t.Helper()
 	c.quiet = true
-	record := election.Record{RecordNumber: election.RecordNumber{Version: 1}}
+	record := election.Record{Version: 1}
 	disks := map[election.NodeID]election.VoterID{}
 	for _, node := range c.base.Nodes {
 		disks[node.ID] = c.newVoter()

@@ -49,7 +49,7 @@ func decodeSuccessor(data string) (c election.Clauses) {
 	}
 	if voter, err := strconv.ParseUint(words[1], 10, 64); err == nil && voter != 0 {
 		c.Successor = election.Successor{
-			Identity: election.Identity{Node: election.NodeID(words[0]), Voter: election.VoterID(voter)}, Window: pairWindow,
+			Node: election.NodeID(words[0]), Voter: election.VoterID(voter), Window: pairWindow,
 		}
 	}
 

@@ -37,7 +37,7 @@ func StatusOf(h *host.Host, c *config.Config) *levels.Status {
 		return m.Status()
 	}
 
-	return &levels.Status{View: levels.View{Node: h.Self(), State: levels.StateJoining, Master: cmp.Or(FounderOf(c), h.Self())}}
+	return &levels.Status{Node: h.Self(), State: levels.StateJoining, Master: cmp.Or(FounderOf(c), h.Self())}
 }
 
 // FounderOf returns "" without a node table.

@@ -29,7 +29,7 @@ func newValueResponse(v election.Value) valueResponse {
 }
 
 func (v valueResponse) value() election.Value {
-	return election.Value{Stamp: election.Stamp{Term: v.Term, Serial: v.Serial, Digest: uint64(v.Digest)}, Data: string(v.Data)}
+	return election.Value{Term: v.Term, Serial: v.Serial, Digest: uint64(v.Digest), Data: string(v.Data)}
 }
 
 // exchangeRequest asks the master for the newest committed value. With Data, the master first replaces the value of Serial and Digest.

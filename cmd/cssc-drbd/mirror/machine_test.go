@@ -24,17 +24,17 @@ func TestRulesOutsideTheModel(t *testing.T) {
 		want  []Action
 		later time.Duration
 	}{
-		"after a boot it waits for the other member": {Facts{Kernel: Kernel{Link: LinkWaiting, Disk: Consistent}, View: master}, []Action{Read, Wait, Disconnect}, PeerWait},
+		"after a boot it waits for the other member": {Facts{Link: LinkWaiting, Disk: Consistent, View: master}, []Action{Read, Wait, Disconnect}, PeerWait},
 		"a master that hands over is not cut off":    {Facts{Kernel: underPrimary, View: master, IsHandover: true}, []Action{Wait, Wait}, time.Hour},
 		"a master without its lease is cut off":      {Facts{Kernel: underPrimary, View: master}, []Action{Disconnect}, 0},
-		"a write-back outlasts the link":             {Facts{Kernel: Kernel{Disk: UpToDate, IsPrimary: true, IsFrozen: true}, View: master, MustRelease: true, IsReleasing: true, IsUnshared: true}, []Action{Remove, Resume}, 0},
+		"a write-back outlasts the link":             {Facts{Disk: UpToDate, IsPrimary: true, IsFrozen: true, View: master, MustRelease: true, IsReleasing: true, IsUnshared: true}, []Action{Remove, Resume}, 0},
 		"a former master gives up a disk that hangs": {Facts{Kernel: primary, IsDiskBusy: true, MustRelease: true, IsReleasing: true}, []Action{Disconnect}, 0},
 		"a lost master is cut off at once":           {Facts{Kernel: underPrimary, View: lostPeer, IsHandover: true}, []Action{Disconnect}, 0},
 		"nothing is promoted without a set":          {Facts{Kernel: connected, View: noSet}, []Action{Read, Wait, Wait}, time.Hour},
 		"a peer without the program is not added":    {Facts{Kernel: primary, View: newPeer}, []Action{Idle, Idle}, time.Hour},
-		"a sole member with half a copy connects":    {Facts{Kernel: Kernel{Disk: Inconsistent}, View: alone}, []Action{Read, Connect}, 0},
+		"a sole member with half a copy connects":    {Facts{Disk: Inconsistent, View: alone}, []Action{Read, Connect}, 0},
 		"an unsafe setting removes the peer":         {Facts{Kernel: primary, View: master, IsUnsafe: true}, []Action{Remove, Idle}, 0},
-		"a member does not connect to a primary":     {Facts{Kernel: Kernel{Disk: Consistent}, View: View{HasMaster: true, Set: both, IsPeerServing: true}}, []Action{Idle}, 0},
+		"a member does not connect to a primary":     {Facts{Disk: Consistent, HasMaster: true, Set: both, IsPeerServing: true}, []Action{Idle}, 0},
 	} {
 		var m Machine
 		var got []Action
@@ -94,7 +94,7 @@ func TestOnlyChosenDataReplaceALostSet(t *testing.T) {
 		{true, Set{HasPeer: true}, []Action{Read, Wait}},
 	} {
 		var m Machine
-		facts := Facts{Kernel: Kernel{Disk: Consistent}, View: View{Term: 2, Set: c.set, IsDataChosen: c.isChosen}, CalledTerm: 2, IsUnshared: true}
+		facts := Facts{Disk: Consistent, Term: 2, Set: c.set, IsDataChosen: c.isChosen, CalledTerm: 2, IsUnshared: true}
 		for _, want := range c.want {
 			if got := m.Next(time.Minute, facts); got != want || m.CannotPromote() != (want == Wait) {
 				t.Fatalf("%+v: got %v, want %v; gives up: %t", c, got, want, m.CannotPromote())
@@ -127,7 +127,7 @@ func TestADiskThatHangsIsReported(t *testing.T) {
 func TestAnIncompleteCopyReplacesNoLostSet(t *testing.T) {
 	t.Parallel()
 	var m Machine
-	facts := Facts{Kernel: Kernel{Disk: Inconsistent}, View: View{Term: 2, IsDataChosen: true}, CalledTerm: 2}
+	facts := Facts{Disk: Inconsistent, Term: 2, IsDataChosen: true, CalledTerm: 2}
 	m.Done(time.Minute, m.Next(time.Minute, facts), Result{})
 	if got := m.Next(time.Minute, facts); got != Wait || !m.CannotPromote() {
 		t.Fatalf("got %v, want it to give up", got)
@@ -142,7 +142,7 @@ func TestOnlyAnOperatorGivesUpUnsharedWrites(t *testing.T) {
 	}{{true, false, Idle}, {true, true, Idle}, {false, false, ConnectAndYield}, {false, true, Invalidate}} {
 		var m Machine
 		view := View{HasMaster: true, Set: Set{HasPeer: true}, IsPeerSetUp: true, IsPeerServing: true}
-		facts := Facts{Kernel: Kernel{Disk: Consistent}, View: view, IsUnshared: c.isUnshared, IsRestored: c.isRestored}
+		facts := Facts{Disk: Consistent, View: view, IsUnshared: c.isUnshared, IsRestored: c.isRestored}
 		m.Done(time.Minute, m.Next(time.Minute, facts), Result{Set: view.Set})
 		if got := m.Next(time.Minute, facts); got != c.want || m.IsKept() != (c.want == Idle) {
 			t.Errorf("%+v: got %v; kept: %t", c, got, m.IsKept())
@@ -155,7 +155,7 @@ func TestARestoredMasterKeepsThePeerUnlessItWasChosen(t *testing.T) {
 	for isChosen, want := range map[bool][]Action{false: {KeepPeer, InvalidatePeer, Idle}, true: {InvalidatePeer, Connect}} {
 		var m Machine
 		view := View{Term: 2, HasMaster: true, Set: Set{HasSelf: true}, IsDataChosen: isChosen}
-		facts := Facts{Kernel: Kernel{Disk: UpToDate, IsPrimary: true}, View: view, IsUnshared: true}
+		facts := Facts{Disk: UpToDate, IsPrimary: true, View: view, IsUnshared: true}
 		m.Done(time.Minute, m.Next(time.Minute, facts), Result{})
 		facts.IsDataChosen, facts.IsRestored, facts.IsRestoredMaster = false, true, true
 		var got []Action
@@ -174,7 +174,7 @@ func TestARestoredMasterKeepsThePeerUnlessItWasChosen(t *testing.T) {
 func TestAMarkThatCannotBeSavedStopsNoWrite(t *testing.T) {
 	t.Parallel()
 	var m Machine
-	facts := Facts{Kernel: Kernel{Disk: UpToDate, IsPrimary: true, IsFrozen: true}, View: View{Term: 2}}
+	facts := Facts{Disk: UpToDate, IsPrimary: true, IsFrozen: true, Term: 2}
 	for _, want := range []Action{Remove, MarkUnshared, Resume} {
 		if got := m.Next(time.Minute, facts); got != want {
 			t.Fatalf("got %v, want %v", got, want)

@@ -64,11 +64,11 @@ func TestARefusalIsReportedUntilTheLinkIsUp(t *testing.T) {
 		}
 		m.Done(0, Connect, Result{})
 	}
-	m.Next(0, Facts{Kernel: Kernel{Link: LinkWaiting}})
+	m.Next(0, Facts{Link: LinkWaiting})
 	if !m.IsRefused() || m.notBefore[Connect] < refusedPause {
 		t.Error("the refusal is not noticed")
 	}
-	m.Next(0, Facts{Kernel: Kernel{Link: LinkUp}})
+	m.Next(0, Facts{Link: LinkUp})
 	if m.IsRefused() {
 		t.Error("the refusal outlasts the connection")
 	}
@@ -88,7 +88,7 @@ func TestAMasterGivesUpEarlyOnlyForABetterCopy(t *testing.T) {
 		"no call to do so": {func(f *Facts) { f.IsMasterReady = false }, false},
 	} {
 		view := View{Term: 2, IsMasterReady: true, Set: Set{HasSelf: true, HasPeer: true}}
-		facts := Facts{Kernel: Kernel{Disk: Consistent}, View: view, IsMarked: true}
+		facts := Facts{Disk: Consistent, View: view, IsMarked: true}
 		c.change(&facts)
 		var m Machine
 		m.Next(time.Hour, facts)
@@ -113,7 +113,7 @@ func TestACopyIsReportedAsKeptOnlyWhileItStaysAway(t *testing.T) {
 		"no own writes":  {func(f *Facts) { f.IsUnshared = false }, false, true},
 		"no better peer": {func(f *Facts) { f.IsPeerKept = false }, true, false},
 	} {
-		facts := Facts{View: View{Set: Set{HasPeer: true}}, IsUnshared: true, IsPeerKept: true}
+		facts := Facts{Set: Set{HasPeer: true}, IsUnshared: true, IsPeerKept: true}
 		c.change(&facts)
 		var m Machine
 		m.Next(0, facts)
@@ -126,11 +126,13 @@ func TestACopyIsReportedAsKeptOnlyWhileItStaysAway(t *testing.T) {
 func TestADiskThatIsMarkedAsFailedIsNotPromoted(t *testing.T) {
 	t.Parallel()
 	var m Machine
-	f := Facts{IsMarked: true, CalledTerm: 1}
-	f.Disk = UpToDate
-	f.Link = LinkOff
-	f.Term = 1
-	f.Set = Set{HasSelf: true}
+	f := Facts{
+		IsMarked: true, CalledTerm: 1,
+		Disk: UpToDate,
+		Link: LinkOff,
+		Term: 1,
+		Set:  Set{HasSelf: true},
+	}
 	for _, want := range []Action{Read, Wait} {
 		got := m.Next(time.Minute, f)
 		if got != want {

@@ -71,7 +71,7 @@ func newWorld(seed int, planted bug) *world {
 	w := &world{bug: planted, random: rand.New(rand.NewPCG(uint64(seed), 0)), master: -1, isMember: [2]bool{true, true}}
 	w.generations = 1
 	for i := range w.hosts {
-		w.hosts[i] = &host{copyOnDisk: copyOnDisk{isComplete: true, state: Consistent, generation: 1}, isOn: true}
+		w.hosts[i] = &host{isComplete: true, state: Consistent, generation: 1, isOn: true}
 	}
 	w.hosts[0].peer, w.hosts[1].peer = w.hosts[1], w.hosts[0]
 

@@ -12,7 +12,7 @@ func promoting(m *Machine)             { m.leader.isPromoting = true }
 
 // withThird makes n3 a current member.
 func withThird(m *Machine) {
-	m.leader.peers[1] = &peer{name: "n3", mayBeMember: true, isMember: true, link: link{isConnected: true, isJoining: true, confirmed: 200}}
+	m.leader.peers[1] = &peer{name: "n3", mayBeMember: true, isMember: true, isConnected: true, isJoining: true, confirmed: 200}
 }
 
 func third(change func(*peer)) edit { return func(m *Machine) { change(m.leader.peers[1]) } }

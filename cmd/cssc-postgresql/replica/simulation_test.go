@@ -74,10 +74,10 @@ func newWorld(seed uint64) *world {
 	}}
 	w.archive = replica.Archive{IsOn: seed%3 > 0, IsTimed: seed%3 == 2}
 	for i := range 2 + w.random.IntN(2) {
-		w.nodes = append(w.nodes, &node{name: fmt.Sprint("n", i+1), disk: disk{isMissing: true}})
+		w.nodes = append(w.nodes, &node{name: fmt.Sprint("n", i+1), isMissing: true})
 	}
 	if seed%5 == 0 {
-		w.nodes = append(w.nodes, &node{name: "far", isExcluded: true, disk: disk{isMissing: true}})
+		w.nodes = append(w.nodes, &node{name: "far", isExcluded: true, isMissing: true})
 	}
 	w.nodes[0].disk = disk{log: []int{0}, timeline: 1, newest: 1, ends: map[uint32]replica.LSN{}}
 

@@ -14,30 +14,28 @@ func InstantBefore(d time.Duration) levels.Instant { return cli.New().Boot().Add
 // ScenarioUp is a cluster of one after a complete init.
 func ScenarioUp() *levels.Status {
 	return &levels.Status{
-		View: levels.View{
-			Node: "n1", Cluster: "plant-7", State: levels.StateUp, Role: levels.RoleMaster, Term: 4,
-			Master: "n1", Qualified: true, Ready: true, MasterReady: true, Reached: levels.Last, ReachedAny: true,
-			Registrations: []levels.Registration{
-				{
-					ID: 1, Component: "naming", Position: levels.Position{Sequence: levels.Init, Level: 0},
-					Client: ":1.7", Unit: "naming.service", Cookie: 7,
-				},
-				{
-					ID: 2, Component: "naming", Position: levels.Position{Sequence: levels.Shut, Level: levels.Last},
-					Client: ":1.7", Unit: "naming.service", Timeout: 20 * time.Second, OnFailure: levels.PolicyContinue,
-				},
+		Node: "n1", Cluster: "plant-7", State: levels.StateUp, Role: levels.RoleMaster, Term: 4,
+		Master: "n1", Qualified: true, Ready: true, MasterReady: true, Reached: levels.Last, ReachedAny: true,
+		Registrations: []levels.Registration{
+			{
+				ID: 1, Component: "naming", Position: levels.Position{Sequence: levels.Init, Level: 0},
+				Client: ":1.7", Unit: "naming.service", Cookie: 7,
 			},
-			Members: []levels.MemberView{
-				{Unit: "db.service", Target: levels.RoleTarget(levels.RoleMaster, 3), Outcome: levels.OutcomeDone},
-				{
-					Unit: "probe.service", Target: levels.SequenceTarget(levels.Position{Sequence: levels.Init, Level: 5}),
-					Outcome: levels.OutcomeSkipped, Reason: "condition not met: ConditionPathExists=/etc/probe",
-				},
+			{
+				ID: 2, Component: "naming", Position: levels.Position{Sequence: levels.Shut, Level: levels.Last},
+				Client: ":1.7", Unit: "naming.service", Timeout: 20 * time.Second, OnFailure: levels.PolicyContinue,
 			},
-			Operations: []levels.OperationView{},
-			Pending:    []levels.InvocationView{},
 		},
-		Version: "1.2.3", Quorate: true, ConfigHash: "0123456789abcdef", Problems: []string{},
+		Members: []levels.MemberView{
+			{Unit: "db.service", Target: levels.RoleTarget(levels.RoleMaster, 3), Outcome: levels.OutcomeDone},
+			{
+				Unit: "probe.service", Target: levels.SequenceTarget(levels.Position{Sequence: levels.Init, Level: 5}),
+				Outcome: levels.OutcomeSkipped, Reason: "condition not met: ConditionPathExists=/etc/probe",
+			},
+		},
+		Operations: []levels.OperationView{},
+		Pending:    []levels.InvocationView{},
+		Version:    "1.2.3", Quorate: true, ConfigHash: "0123456789abcdef", Problems: []string{},
 		Nodes: []levels.NodeView{
 			{
 				Node: "n1", State: levels.StateUp, Role: levels.RoleMaster, Term: 4, Eligible: true, Qualified: true, Self: true,

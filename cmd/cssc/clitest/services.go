@@ -85,7 +85,7 @@ func DescribeServices(status *levels.Status) {
 	switch {
 	case len(self.Faults) > 0 && self.Faults[0].Text == forcedOutput:
 		status.Decisions = diagnose.WordDecisions(self.Node, "", []levels.Decision{{
-			RecoveryItem: levels.RecoveryItem{Action: levels.RecoveryMove, To: "n2"}, Fault: levels.Fault{Kind: levels.FaultCheck, Name: "web"},
+			Action: levels.RecoveryMove, To: "n2", Fault: levels.Fault{Kind: levels.FaultCheck, Name: "web"},
 			IsWithheld: true, Rule: "forced",
 		}})
 	case len(self.Faults) > 0:

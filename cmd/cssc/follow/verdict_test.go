@@ -22,7 +22,7 @@ type slowMaster struct {
 }
 
 func (m slowMaster) NodeStatus(context.Context, string) (*levels.Status, error) {
-	s := &levels.Status{View: levels.View{Node: "n2", Role: levels.RoleMaster, MasterReady: true}}
+	s := &levels.Status{Node: "n2", Role: levels.RoleMaster, MasterReady: true}
 	s.Services = []levels.ServiceView{{Name: "web.service", Unit: "web.service", Wanted: true, State: levels.ServiceRunning}}
 	s.Checks = []levels.CheckView{
 		{Name: "web", Target: "localhost:80", Unit: "web.service", State: levels.CheckPassing}, {Name: "space", State: levels.CheckFailing},

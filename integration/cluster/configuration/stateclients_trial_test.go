@@ -53,7 +53,7 @@ func (r commandResult) decode(document any) bool {
 }
 
 func (s *stateClients) exec(node *lab.Node, object string, argv ...string) commandResult {
-	r := commandResult{stateCommand: stateCommand{node: node.Name, object: object, began: time.Since(s.begin)}}
+	r := commandResult{node: node.Name, object: object, began: time.Since(s.begin)}
 	r.output, r.code, _ = node.Exec(argv...)
 	r.ended = time.Since(s.begin)
 

@@ -221,7 +221,7 @@ func newTwentySite(t *testing.T, set serverSet, servers []usedServer) *twentySit
 		}
 	}
 	cluster.Boot(t)
-	s := &twentySite{serverSite: serverSite{t: t, lab: cluster.Lab}, master: harness.WaitMaster(t, cluster)}
+	s := &twentySite{t: t, lab: cluster.Lab, master: harness.WaitMaster(t, cluster)}
 	s.others = slices.DeleteFunc(cluster.Members(), func(node *lab.Node) bool { return node == s.master })
 	for _, server := range servers {
 		s.run(s.master, "systemctl start "+server.unit)

@@ -24,7 +24,7 @@ type unitsCluster struct {
 func newUnitsCluster(t *testing.T, suite string, extra lab.Extra) *unitsCluster {
 	t.Helper()
 	config := lab.ClusterConfig{Size: 3, Witnesses: []string{"n3"}, Suite: suite, Extra: extra}
-	c := &unitsCluster{ServiceCluster: fixture.ServiceCluster{Cluster: harness.NewStoppedCluster(t, config, 6*time.Second)}}
+	c := &unitsCluster{Cluster: harness.NewStoppedCluster(t, config, 6*time.Second)}
 	c.Boot(t)
 	c.HostAddress(t)
 	c.readRoles()

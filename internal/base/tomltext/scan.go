@@ -36,7 +36,7 @@ type locator struct {
 
 // Scan reads text up to its end, or until it is not TOML. The caller has bounded its depth with FindDeepKey.
 func Scan(text string) *Layout {
-	l := &locator{text: text, Layout: Layout{Places: map[string]int{}}, arrays: map[string]int{}}
+	l := &locator{text: text, Places: map[string]int{}, arrays: map[string]int{}}
 	l.skipBlank()
 	for ; l.at < len(l.text); l.skipBlank() {
 		start := l.at

@@ -4,7 +4,7 @@ import "github.com/cssc-ha/cssc/serfcmm/election"
 
 // DecodeClauses is election.Options.Decode for an encoded state. A damaged state has no clauses.
 func DecodeClauses(data string) election.Clauses {
-	state, err := Decode(election.Value{Stamp: election.Stamp{Serial: 1}, Data: data})
+	state, err := Decode(election.Value{Serial: 1, Data: data})
 	if err != nil {
 		return election.Clauses{}
 	}

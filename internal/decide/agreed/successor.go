@@ -16,7 +16,7 @@ type Successor struct {
 }
 
 func (s Successor) clause() election.Successor {
-	return election.Successor{Identity: election.Identity{Node: election.NodeID(s.Node), Voter: s.Voter}, Window: s.Window}
+	return election.Successor{Node: election.NodeID(s.Node), Voter: s.Voter, Window: s.Window}
 }
 
 // SetSuccessor names the successor that the election wants. It returns ErrUnchanged if the state already does.

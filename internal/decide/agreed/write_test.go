@@ -11,7 +11,7 @@ import (
 
 // after returns the value that replaces base.
 func after(base election.Value, data string) election.Value {
-	return election.Value{Stamp: election.Stamp{Serial: base.Serial + 1, Digest: election.DigestOf(data)}, Data: data}
+	return election.Value{Serial: base.Serial + 1, Digest: election.DigestOf(data), Data: data}
 }
 
 // counting returns a write that raises the generation.

@@ -41,7 +41,7 @@ func TestOnlyAMoveThatHoldsIsRecalled(t *testing.T) {
 		"no addresses":    func(r *Report) { r.HasAddresses = false },
 		"another purpose": func(r *Report) { r.Units = []Unit{{IsEnabled: true}} },
 	} {
-		other := &Report{Record: &Record{Plan: Plan{Tool: "keepalived", Nodes: []levels.NodeID{"n1", "n2"}}, Phase: Done}, HasAddresses: true}
+		other := &Report{Record: &Record{Tool: "keepalived", Nodes: []levels.NodeID{"n1", "n2"}, Phase: Done}, HasAddresses: true}
 		change(other)
 		if got := Forgotten("n1", "keepalived", other); (got != nil) != (name == "") {
 			t.Errorf("%q: got %v", name, got)

@@ -80,7 +80,7 @@ type Machine struct {
 
 // New returns a machine without a carrier, which asks once per interval while all is well. One that was failing needs answers to pass.
 func New(interval time.Duration, wasFailing bool) *Machine {
-	return &Machine{interval: interval, isFailing: wasFailing, table: table{nodes: map[string]bool{}}}
+	return &Machine{interval: interval, isFailing: wasFailing, nodes: map[string]bool{}}
 }
 
 // AnswerTime is how long to wait after a question.

@@ -117,7 +117,7 @@ func (c *testCluster) raise(name levels.NodeID, kind levels.ProblemKind, text st
 }
 
 func (c *testCluster) status(n *testNode) *levels.Status {
-	status := &levels.Status{View: levels.View{Node: n.name, Cluster: "lab", State: levels.StateUp, Term: c.term}, Diagnosis: slices.Clone(n.problems)}
+	status := &levels.Status{Node: n.name, Cluster: "lab", State: levels.StateUp, Term: c.term, Diagnosis: slices.Clone(n.problems)}
 	if !n.isCutOff && c.master != "" {
 		status.Master, status.MasterReady, status.Ready = c.master, !c.isNotReady, true
 	}

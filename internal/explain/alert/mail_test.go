@@ -22,7 +22,7 @@ func runMail(t *testing.T, sendmail, mailq string, notice Notice) (output string
 			t.Fatal(err)
 		}
 	}
-	status := &levels.Status{View: levels.View{Node: "n2", Cluster: "shop", Master: "n2", MasterReady: true}}
+	status := &levels.Status{Node: "n2", Cluster: "shop", Master: "n2", MasterReady: true}
 	command := exec.CommandContext(t.Context(), "../../../contrib/examples/alerts/cssc-mail", "ops@example.org", "root")
 	command.Env = append(notice.Environment("mail", status), "PATH="+dir+":/usr/bin:/bin")
 	text, err := command.Output()

@@ -13,7 +13,7 @@ import (
 // healthy returns the status of n2, the vice of three nodes.
 func healthy() *levels.Status {
 	status := &levels.Status{
-		View:    levels.View{Node: "n2", State: levels.StateUp, Role: levels.RoleVice, Master: "n1", Vice: "n2", MasterReady: true},
+		Node: "n2", State: levels.StateUp, Role: levels.RoleVice, Master: "n1", Vice: "n2", MasterReady: true,
 		Quorate: true, Election: "following", Voters: 3, VotersHeard: 3, Diagnosis: []levels.Problem{},
 	}
 	for _, name := range []levels.NodeID{"n1", "n2", "n3"} {

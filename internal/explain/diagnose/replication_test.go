@@ -11,11 +11,11 @@ func TestObstaclesOfMasterAndStandbyAreProblems(t *testing.T) {
 	t.Parallel()
 	status := healthy()
 	status.Replication = []levels.ReplicationView{{Component: "db", HasSet: true, Replicas: []levels.ReplicaView{
-		{ReplicaReport: levels.ReplicaReport{Node: "n1", Obstacle: "commits wait"}, InSync: true},
-		{ReplicaReport: levels.ReplicaReport{Node: "n2", Obstacle: "replay is paused"}, InSync: true},
-		{ReplicaReport: levels.ReplicaReport{Node: "n3", State: "streaming"}, InSync: true},
+		{Node: "n1", Obstacle: "commits wait", InSync: true},
+		{Node: "n2", Obstacle: "replay is paused", InSync: true},
+		{Node: "n3", State: "streaming", InSync: true},
 	}}, {Component: "disk", HasSet: true, Replicas: []levels.ReplicaView{
-		{ReplicaReport: levels.ReplicaReport{Node: "n3", Obstacle: "its disk is kept"}},
+		{Node: "n3", Obstacle: "its disk is kept"},
 	}}}
 	want := []string{
 		"db on the master n1 reports: commits wait; details: cssc insync list",

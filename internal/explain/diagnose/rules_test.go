@@ -80,7 +80,7 @@ func TestDecisionsSayWhyUntilWhenAndWhatEndsTheWait(t *testing.T) {
 			RecoveryItem: restart, Fault: fault, Rule: "own fault", TakenAt: now.Add(-5 * time.Second),
 		},
 	} {
-		status := &levels.Status{View: levels.View{Node: "n1"}, Nodes: []levels.NodeView{{Node: "n2", Alive: true}}}
+		status := &levels.Status{Node: "n1", Nodes: []levels.NodeView{{Node: "n2", Alive: true}}}
 		status.Decisions = WordDecisions("n1", "db", []levels.Decision{d})
 		e := Explainer{Now: now, Duration: time.Duration.String}
 		got := append(e.Recovery(status), e.LastRecovery(status)...)

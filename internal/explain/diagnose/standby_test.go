@@ -23,7 +23,7 @@ func TestStandbyDefectsAndFailover(t *testing.T) {
 		{"", "n2", []levels.ProblemKind{lag, noFailover}},
 		{"", "n3", []levels.ProblemKind{lag}},
 	} {
-		status := &levels.Status{View: levels.View{Node: "n3", Master: "n1", Vice: "n2"}, Quorate: true, Voters: 3, Votes: 3}
+		status := &levels.Status{Node: "n3", Master: "n1", Vice: "n2", Quorate: true, Voters: 3, Votes: 3}
 		for _, name := range []string{"n1", "n2", "n3"} {
 			status.Nodes = append(status.Nodes, levels.NodeView{
 				Node: levels.NodeID(name), Address: "[2001:db8::1]:8000", State: levels.StateUp, Alive: true, Vote: true, Qualified: true, InStep: true,

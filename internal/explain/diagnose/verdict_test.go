@@ -10,7 +10,7 @@ import (
 func TestFailedUnitOfAnyGroupFailsASwitchover(t *testing.T) {
 	t.Parallel()
 	for _, group := range []string{"init", "master"} {
-		status := &levels.Status{View: levels.View{Node: "n1", Role: levels.RoleMaster, MasterReady: true}}
+		status := &levels.Status{Node: "n1", Role: levels.RoleMaster, MasterReady: true}
 		status.Services = []levels.ServiceView{
 			{Name: "a.service", Unit: "a.service", Target: levels.Target{Group: group}, Wanted: true, State: levels.ServiceFailed},
 		}
@@ -22,7 +22,7 @@ func TestFailedUnitOfAnyGroupFailsASwitchover(t *testing.T) {
 
 func TestVerdictNamesTheFailureBeforeWhatItHasStopped(t *testing.T) {
 	t.Parallel()
-	status := &levels.Status{View: levels.View{Node: "n1", Role: levels.RoleMaster}}
+	status := &levels.Status{Node: "n1", Role: levels.RoleMaster}
 	status.Services = []levels.ServiceView{
 		{Name: "192.0.2.100/24", Unit: "address.service", Wanted: true, State: levels.ServiceStopped},
 		{Name: "web.service", Unit: "web.service", Wanted: true, State: levels.ServiceFailed},
@@ -76,7 +76,7 @@ func TestFormerMasterNamesTheFaultThatVanishedWithItsRole(t *testing.T) {
 	t.Parallel()
 	const failure = "n2 has given up the master role again"
 	for by, want := range map[string]string{levels.ByFailedMember: failure + ": it last handed over because check web fails", "uid 0": failure} {
-		status := &levels.Status{View: levels.View{Node: "n2", Role: levels.RoleVice}}
+		status := &levels.Status{Node: "n2", Role: levels.RoleVice}
 		status.Operations = []levels.OperationView{{Kind: levels.OperationSwitchover, By: by, Reason: "check web fails"}}
 		if got := MasterVerdict(status).Failure; got != want {
 			t.Errorf("after a switchover by %s: got %q, want %q", by, got, want)
@@ -90,7 +90,7 @@ func TestMasterVerdictWaitsForARestartingClient(t *testing.T) {
 	client.Target.Group = levels.Init.String()
 	for state, hasFailed := range map[levels.ServiceState]bool{levels.ServiceStarting: false, levels.ServiceFailed: true} {
 		client.State = state
-		status := &levels.Status{View: levels.View{Role: levels.RoleMaster}}
+		status := &levels.Status{Role: levels.RoleMaster}
 		status.Services = []levels.ServiceView{client}
 		if got := MasterVerdict(status); (got.Failure != "") != hasFailed || (got.Pending == "") != hasFailed {
 			t.Errorf("a client that is %s: got %+v", state, got)

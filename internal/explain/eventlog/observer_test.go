@@ -99,7 +99,7 @@ func operation(node levels.NodeID, kind levels.OperationKind) change {
 // observe returns what n2 records after second 0. Then it is one of three nodes, of which n1 serves in term 1. The lease is one second.
 func observe(o *Observer, story ...steps) (entries []levels.LogEntry) {
 	seen := Observation{Lease: time.Second, Status: &levels.Status{
-		View:  levels.View{Node: "n2", State: levels.StateUp, Master: "n1", Term: 1, Ready: true, MasterReady: true},
+		Node: "n2", State: levels.StateUp, Master: "n1", Term: 1, Ready: true, MasterReady: true,
 		Nodes: []levels.NodeView{{Node: "n1", Alive: true}, {Node: "n2", Alive: true, Self: true}, {Node: "n3", Alive: true}},
 	}}
 	for _, step := range slices.Concat(at(0), slices.Concat(story...)) {
@@ -271,7 +271,7 @@ func TestObserverRecordsEachChangeOnce(t *testing.T) {
 func TestNewAgentRecordsTheFirstService(t *testing.T) {
 	t.Parallel()
 	for _, node := range []levels.NodeID{"n1", "n2"} {
-		status := &levels.Status{View: levels.View{Node: node, State: levels.StateUp, Master: "n1", Term: 1, Ready: true, MasterReady: true}}
+		status := &levels.Status{Node: node, State: levels.StateUp, Master: "n1", Term: 1, Ready: true, MasterReady: true}
 		var o Observer
 		entries := o.Step(Observation{Now: instant(0), Calendar: epoch, Status: status, Lease: time.Second})
 		entries = append(entries, o.Step(Observation{Now: o.Deadline(), Calendar: calendar(1), Status: status})...)

@@ -136,7 +136,7 @@ func TestGuardOfAGroupRestartsOnAMaster(t *testing.T) {
 func TestRoleInItsGroupDecidesForAService(t *testing.T) {
 	t.Parallel()
 	for role, want := range map[levels.Role]string{levels.RoleMaster: "cssc switchover --group db", levels.RoleVice: "systemctl restart a.service"} {
-		db := &levels.Status{Group: "db", View: levels.View{Role: role, Members: []levels.MemberView{{Unit: "a.service"}}}}
+		db := &levels.Status{Group: "db", Role: role, Members: []levels.MemberView{{Unit: "a.service"}}}
 		if got := Problems([]Service{{Unit: "a.service"}}, role != levels.RoleMaster, db); len(got) != 1 || got[0].Commands[0] != want {
 			t.Errorf("%v: got %v, want %s", role, got, want)
 		}

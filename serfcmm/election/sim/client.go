@@ -67,7 +67,7 @@ func (w *simulation) addClient(n *node, timeout time.Duration, isCommand bool) i
 		newWrite = appendMark
 	}
 	w.clients = append(w.clients, client{
-		Call: Call{Begin: time.Duration(w.t)}, node: n, write: newWrite(index), deadline: w.t + int64(timeout), isCommand: isCommand,
+		Begin: time.Duration(w.t), node: n, write: newWrite(index), deadline: w.t + int64(timeout), isCommand: isCommand,
 	})
 	w.printf("client %d begins on %s", index, n.id)
 	w.scheduleClient(index, eventClient, 1)

@@ -151,7 +151,7 @@ func (w *simulation) newNode(index int) node {
 
 // fillDisks writes a record in which every listed voter has a vote.
 func (w *simulation) fillDisks() {
-	record := election.Record{RecordNumber: election.RecordNumber{Version: 1}}
+	record := election.Record{Version: 1}
 	for i := range w.nodes {
 		if n := &w.nodes[i]; n.disk != nil && n.table.Vote {
 			record.Voters = append(record.Voters, election.Voter{ID: n.voter, Node: n.id, Votes: 1})

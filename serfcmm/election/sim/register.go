@@ -22,7 +22,7 @@ const firstData = "{}"
 
 // fillValues puts a committed value on every disk.
 func (w *simulation) fillValues() {
-	value := election.Value{Stamp: election.Stamp{Serial: 1, Digest: election.DigestOf(firstData)}, Data: firstData}
+	value := election.Value{Serial: 1, Digest: election.DigestOf(firstData), Data: firstData}
 	w.truth.writes = append(w.truth.writes, writeFacts{stamp: value.Stamp, base: -1, isCommitted: true})
 	w.truth.foundings[0].committed = 0
 	for i := range w.nodes {

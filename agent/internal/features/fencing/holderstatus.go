@@ -121,7 +121,7 @@ func (p *holderPart) statement(silent []holder.Wait) (condition, command string)
 	if e := p.Election.Machine; e.IsPaused() && !e.IsAnswered() {
 		for _, node := range e.SilentNodes() {
 			if !slices.Contains(waitNodes(silent), levels.NodeID(node)) {
-				silent = append(silent, holder.Wait{Suspect: election.Suspect{Identity: election.Identity{Node: node}}})
+				silent = append(silent, holder.Wait{Node: node})
 			}
 		}
 	}

@@ -67,7 +67,7 @@ func (w *feature) follow(levels.Instant) {
 func observeNode(node *levels.NodeView, record *roster.Node) machine.NodeObservation {
 	boot := record.Gossip.Incarnation
 	address, _, _ := net.SplitHostPort(node.Address) // the configuration has checked it
-	observed := machine.NodeObservation{PeerChange: levels.PeerChange{Node: node.Node, Address: address, Event: levels.PeerLost}}
+	observed := machine.NodeObservation{Node: node.Node, Address: address, Event: levels.PeerLost}
 	if node.Alive && !node.OtherCluster {
 		observed.Event = levels.PeerJoined
 		observed.Boot = boot

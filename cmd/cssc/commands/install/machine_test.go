@@ -97,7 +97,7 @@ func (m *testMachine) makeMember(cluster election.ClusterID) {
 	m.write("etc/cssc.toml", m.file)
 	m.write("etc/keyring", m.keys.Text())
 	m.write("var/state.json", "")
-	record := election.Record{RecordNumber: election.RecordNumber{Term: 1, Version: 1}, Voters: []election.Voter{{ID: 1, Node: "n2", Votes: 1}}}
+	record := election.Record{Term: 1, Version: 1, Voters: []election.Voter{{ID: 1, Node: "n2", Votes: 1}}}
 	if err := m.store().SaveVote(&election.State{Voter: 1, Cluster: cluster, Record: record}); err != nil {
 		m.t.Fatal(err)
 	}

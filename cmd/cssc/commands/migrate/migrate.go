@@ -96,7 +96,7 @@ func migrateToolCommand(a *cli.App, tool oldTool) *cobra.Command {
 
 		ValidArgsFunction: cli.CompleteConfiguration(),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			m := &move{App: a.InGroup(""), tool: tool, flags: flags, facts: facts{Tool: tool.name, IsForced: flags.force}}
+			m := &move{App: a.InGroup(""), tool: tool, flags: flags, Tool: tool.name, IsForced: flags.force}
 			if flags.drills && flags.isBack {
 				return cli.Misuse(cmd, "--drill cannot be combined with --back")
 			}

@@ -39,7 +39,7 @@ func TestOldToolDoesNotServeWhileItStillStops(t *testing.T) {
 	t.Parallel()
 	for _, isStopping := range []bool{false, true} {
 		unit := migration.Unit{Name: "pacemaker.service", IsActive: true, IsStopping: isStopping}
-		m := &move{facts: facts{Reports: migration.Reports{"n1": {Units: []migration.Unit{unit}}}}}
+		m := &move{Reports: migration.Reports{"n1": {Units: []migration.Unit{unit}}}}
 		if err := m.checkOldToolServes(); (err != nil) != isStopping {
 			t.Errorf("with %+v: got the error %v", unit, err)
 		}

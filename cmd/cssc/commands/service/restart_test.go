@@ -23,7 +23,7 @@ func TestUnreachableNodeIsNotDone(t *testing.T) {
 }
 
 func TestDemoteOvertakesOnlyTheUnitsOfTheRole(t *testing.T) {
-	status := &levels.Status{View: levels.View{Role: levels.RoleMaster}}
+	status := &levels.Status{Role: levels.RoleMaster}
 	status.Services = []levels.ServiceView{
 		{Unit: "web.service", Wanted: true, Target: levels.RoleTarget(levels.RoleMaster, levels.Last)},
 		{Unit: "proxy.service", Wanted: true, Target: levels.Target{Group: levels.Init.String()}},

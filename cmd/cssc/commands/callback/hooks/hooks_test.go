@@ -17,7 +17,7 @@ import (
 
 // observe builds an observation from words.
 func observe(hook config.Hook, words string) Observation {
-	s := &levels.Status{View: levels.View{Node: "n1", State: levels.StateUp, Role: levels.RoleVice, Master: "n2", MasterReady: true, Qualified: true}}
+	s := &levels.Status{Node: "n1", State: levels.StateUp, Role: levels.RoleVice, Master: "n2", MasterReady: true, Qualified: true}
 	seen := Observation{Hooks: []config.Hook{hook}, Node: "n1", Status: s}
 	failing := func(kind string, weight levels.CheckWeight) func() {
 		return func() { s.Checks = []levels.CheckView{{Kind: kind, Weight: weight, State: levels.CheckFailing}} }

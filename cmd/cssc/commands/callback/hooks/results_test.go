@@ -13,7 +13,7 @@ import (
 // failedMaster returns a tracker whose hook for master has ended with err.
 func failedMaster(t *testing.T, err error) (*Tracker, Observation, *Call) {
 	t.Helper()
-	status := &levels.Status{View: levels.View{Node: "n1", Master: "n1", Role: levels.RoleMaster, Term: 1, Qualified: true}}
+	status := &levels.Status{Node: "n1", Master: "n1", Role: levels.RoleMaster, Term: 1, Qualified: true}
 	status.MasterReady = true
 	seen := Observation{
 		Hooks: []config.Hook{{Name: "cloud", Command: map[string][]string{config.HookMaster: {"attach"}}}},

@@ -77,7 +77,7 @@ func (t *translation) tracksOf(i *instance) []track {
 		t.Notef(importer.Differs, i.at("dont_track_primary"), "dont_track_primary: cssc checks the interface of each address")
 	case i.device != "" && !i.hasAddressOn(i.machine.realDevice(i.device)) &&
 		!slices.ContainsFunc(i.tracks, func(other track) bool { return other.kind == linkProbe && other.probe.name == i.device }):
-		own := &statement{line: line{Place: i.at("interface")}}
+		own := &statement{Place: i.at("interface")}
 
 		return append(slices.Clone(i.tracks), track{statement: own, kind: linkProbe, probe: &probe{kind: linkProbe, name: i.device}})
 	}

@@ -89,9 +89,10 @@ type translation struct {
 }
 
 func translate(from keepalivedconf.Disk, base importer.Base, sources []Source) (importer.Result, error) {
-	t := &translation{Builder: importer.NewBuilder(base), base: base, files: files{
+	t := &translation{
+		Builder: importer.NewBuilder(base), base: base,
 		local: keepalivedconf.NewFiles(from), scripts: map[string]map[string]keepalivedconf.Script{}, includers: map[string]string{},
-	}}
+	}
 	voters, err := t.loadAll(sources)
 	if err != nil {
 		return importer.Result{}, err

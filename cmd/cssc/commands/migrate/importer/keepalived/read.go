@@ -26,7 +26,7 @@ type reader struct {
 }
 
 func readMachine(b *importer.Builder, path, defaultUser string, statements []*statement) (*machine, error) {
-	r := &reader{Builder: b, defaultUser: defaultUser, machine: &machine{Place: importer.Place{File: path}, probes: map[[2]string]*probe{}}}
+	r := &reader{Builder: b, defaultUser: defaultUser, machine: &machine{File: path, probes: map[[2]string]*probe{}}}
 	r.balancer = findBalancer(statements)
 	r.each(inRoot, &statement{block: statements}, r.root)
 	if len(r.instances) == 0 && r.err == nil {
@@ -228,7 +228,7 @@ func (r *reader) resolved(tracks []track) (found []track) {
 	for _, t := range tracks {
 		switch later := r.probes[[2]string{t.kind, t.keyword()}]; {
 		case t.kind == linkProbe:
-			t.probe = &probe{kind: linkProbe, name: r.realDevice(t.keyword()), script: script{Place: t.Place}}
+			t.probe = &probe{kind: linkProbe, name: r.realDevice(t.keyword()), Place: t.Place}
 		case t.probe == nil && later != nil:
 			later.isMentioned = true
 			r.Notef(importer.Fault, t.Place,

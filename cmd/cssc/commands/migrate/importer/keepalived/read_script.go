@@ -22,7 +22,7 @@ var (
 )
 
 func newProbe(kind string, block *statement) *probe {
-	return &probe{kind: kind, name: block.word(1), script: script{Place: block.Place}, interval: time.Second, rise: 1, fall: 1}
+	return &probe{kind: kind, name: block.word(1), Place: block.Place, interval: time.Second, rise: 1, fall: 1}
 }
 
 func (r *reader) script(block *statement) {

@@ -135,7 +135,7 @@ func (t *translation) readMembers(parent *element, from inherited) []*primitive 
 			members = t.readMembers(e, t.readMeta(e, own))
 			t.chain(e, members)
 		case "bundle":
-			members = []*primitive{{element: e, id: e.get("id"), inherited: inherited{clone: e}, scores: map[string]int{}}}
+			members = []*primitive{{element: e, id: e.get("id"), clone: e, scores: map[string]int{}}}
 			t.primitives = append(t.primitives, members...)
 			t.omitf(importer.Lost, members[0], "cssc has no bundles; run the container by a systemd unit, and add that as a [[service]]")
 		default:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -16,7 +17,8 @@ import (
 //   - A call waits for a lower one whose program is restarting.
 //   - A call of init waits until the master has reached the level below. This holds on the master too.
 //
-// A program that a promote to master has reached gets its init at once, because the promote waits for that.
+// A program that a promote to master has reached gets its init at once, because the promote waits for that. It then follows only the
+// lower calls of init of such programs.
 
 // unlimited is above every height.
 const unlimited = 1 << 16
@@ -128,6 +130,15 @@ func nextCalls(calls []*catchUp) map[levels.ClientID]*catchUp {
 	return next
 }
 
+// orderReachedInit returns whether a call of init must wait for a lower one of a program that the promote has reached.
+func (t *tracker) orderReachedInit(calls []*catchUp, isReached map[levels.ClientID]bool) func(*catchUp) bool {
+	lowest, exists := lists.Find(calls, func(c *catchUp) bool {
+		return c.Position.Sequence == levels.Init && isReached[c.Client] && t.holdsOthers(c)
+	})
+
+	return func(c *catchUp) bool { return exists && c.Position.Sequence == levels.Init && c.height() > lowest.height() }
+}
+
 // beginCatchUps returns the registrations to call now. open are the calls in progress.
 func (t *tracker) beginCatchUps(open []MasterCall, gate initGate) (due []levels.RegistrationID) {
 	isBusy := map[levels.ClientID]bool{}
@@ -140,6 +151,7 @@ func (t *tracker) beginCatchUps(open []MasterCall, gate initGate) (due []levels.
 	next := nextCalls(calls)
 	isReached := t.reachedByPromote()
 	highest := limits{init: unlimited, role: unlimited}
+	waitsForInit := t.orderReachedInit(calls, isReached)
 	for _, c := range calls {
 		isUrgent := c.isOwed() || c.Position.Sequence == levels.Init && isReached[c.Client]
 		if !isUrgent && highest.hold(c) {
@@ -153,7 +165,7 @@ func (t *tracker) beginCatchUps(open []MasterCall, gate initGate) (due []levels.
 			highest.lower(c, next[c.Client])
 		}
 		isDelayed := c.IsGated || c.RetryAt != 0 || t.Registering[c.Client] != 0 || isBusy[c.Client] || t.awaitsEnd(&c.Registration)
-		if c.ID != 0 && c.order() == next[c.Client].order() && !isDelayed {
+		if c.ID != 0 && c.order() == next[c.Client].order() && !isDelayed && !waitsForInit(c) {
 			c.Attempts++
 			due = append(due, c.ID)
 		}

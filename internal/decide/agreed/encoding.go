@@ -94,7 +94,7 @@ func compress(text []byte) []byte {
 		return text
 	}
 	var data bytes.Buffer
-	writer := gzip.NewWriter(&data)
+	writer, _ := gzip.NewWriterLevel(&data, gzip.BestCompression) // the default level does not shrink base64, which checkpoints are in
 	_, _ = writer.Write(text) // a buffer does not fail
 	_ = writer.Close()
 

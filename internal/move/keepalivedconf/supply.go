@@ -59,7 +59,7 @@ func DefaultUser() string {
 // Pack returns the form in which an agent sends the supply.
 func (s Supply) Pack() []byte {
 	var packed bytes.Buffer
-	writer := gzip.NewWriter(&packed)
+	writer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level is valid
 	if err := errors.Join(json.NewEncoder(writer).Encode(s), writer.Close()); err != nil || packed.Len() > maxPacked {
 		return Supply{Problem: "the configuration and its scripts are too large to send"}.Pack()
 	}

@@ -114,9 +114,9 @@ func (f *Feature) publishNotice() {
 	next := noticeOf(&state)
 	next.Known = f.known
 	if network := f.Network(); network != nil && (f.published == nil || *f.published != next) {
-		notice, _ := json.Marshal(next) // it has only numbers and a flag
+		f.published = new(next)
+		notice, _ := json.Marshal(f.published) // it has only numbers and a flag
 		network.PublishNotice(notice)
-		f.published = &next
 	}
 }
 

@@ -195,16 +195,16 @@ func (p *inSyncPart) serve(levels.Instant) {
 	}
 }
 
+func (p *inSyncPart) isGone(set agreed.InSyncSet, node levels.NodeID) bool {
+	isBarred := func(n config.Node) bool { return n.Name == node && !n.Eligible && node != p.Self() }
+
+	return !set.Has(node, p.Election.Machine.IdentityOf) || slices.ContainsFunc(p.Config().Nodes, isBarred)
+}
+
 // addOwnWrite resets the sets after an accepted loss of data, and removes the nodes that were reinstalled or are no longer eligible.
 // No service waits for those, so they would be stale members if they returned.
 func (p *inSyncPart) addOwnWrite() {
 	term := p.term()
-	identityOf := p.Election.Machine.IdentityOf
-	isGone := func(set agreed.InSyncSet, node levels.NodeID) bool {
-		isBarred := func(n config.Node) bool { return n.Name == node && !n.Eligible && node != p.Self() }
-
-		return !set.Has(node, identityOf) || slices.ContainsFunc(p.Config().Nodes, isBarred)
-	}
 	switch {
 	case p.mustReset():
 		p.add(term, nil, func(_ agreed.State, err error) {
@@ -217,13 +217,13 @@ func (p *inSyncPart) addOwnWrite() {
 
 			return nil
 		}
-	case p.Election.Machine.IsInSync() && p.Register.Stored().InSync.HasMember(isGone):
+	case p.Election.Machine.IsInSync() && p.Register.Stored().InSync.HasMember(p.isGone):
 		p.add(term, nil, func(_ agreed.State, err error) {
 			if err == nil {
 				p.log("a node that has a new state file or is not eligible is no longer a member")
 			}
 		}).Edit = func(state *agreed.State) error {
-			state.InSync.DropMembers(isGone)
+			state.InSync.DropMembers(p.isGone)
 
 			return nil
 		}

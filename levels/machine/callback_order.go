@@ -136,7 +136,9 @@ func (t *tracker) orderReachedInit(calls []*catchUp, isReached map[levels.Client
 		return c.Position.Sequence == levels.Init && isReached[c.Client] && t.holdsOthers(c)
 	})
 
-	return func(c *catchUp) bool { return exists && c.Position.Sequence == levels.Init && c.height() > lowest.height() }
+	return func(c *catchUp) bool {
+		return exists && c.Position.Sequence == levels.Init && c.height() > lowest.height()
+	}
 }
 
 // beginCatchUps returns the registrations to call now. open are the calls in progress.

@@ -95,7 +95,7 @@ func compress(text []byte) []byte {
 	}
 	var data bytes.Buffer
 	writer, _ := gzip.NewWriterLevel(&data, gzip.BestCompression) // the default level does not shrink base64, which checkpoints are in
-	_, _ = writer.Write(text) // a buffer does not fail
+	_, _ = writer.Write(text)                                     // a buffer does not fail
 	_ = writer.Close()
 
 	return data.Bytes()

@@ -2,6 +2,7 @@ package units
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -37,19 +38,24 @@ func nextMessage(in *bufio.Reader) ([]byte, error) {
 	if head[0] == 'B' {
 		order = binary.BigEndian
 	}
-	size := busconn.FixedHeader + (int(order.Uint32(head[12:]))+7)&^7 + int(order.Uint32(head[4:]))
+	header := busconn.FixedHeader + (int(order.Uint32(head[12:]))+7)&^7
+	size := header + int(order.Uint32(head[4:]))
 	if !busconn.IsReply(head) && size > maxSignal {
 		_, err = in.Discard(size)
 
 		return nil, err
 	}
 	message := make([]byte, size)
-	if _, err = io.ReadFull(in, message); err != nil || busconn.IsUndecodable(message) {
+	if _, err = io.ReadFull(in, message); err != nil || mayBeOfStranger(message[:header]) && busconn.IsUndecodable(message) {
 		return nil, err
 	}
 
 	return message, nil
 }
+
+// mayBeOfStranger spares the signals of systemd a second decoding. Those are the only broadcasts that the matches admit. Any other message
+// of a client has two unique names, of its sender and of this connection, and each begins with a colon.
+func mayBeOfStranger(header []byte) bool { return bytes.Count(header, []byte(":")) > 1 }
 
 // callForDescriptor calls a method that returns a file descriptor, on a connection that lasts only for this call. It has no time
 // limit, because godbus never closes the descriptor of a reply that nobody awaits. The bus ends the call when the callee ends.

@@ -23,6 +23,7 @@ func TestBusStreamDropsBadSignals(t *testing.T) {
 				dbus.FieldPath: dbus.MakeVariant(dbus.ObjectPath("/")), dbus.FieldInterface: dbus.MakeVariant("org.example.Test"),
 				dbus.FieldMember: dbus.MakeVariant("Test"), dbus.FieldReplySerial: dbus.MakeVariant(uint32(1)),
 				dbus.FieldSignature: dbus.MakeVariant(dbus.ParseSignatureMust("s")),
+				dbus.FieldSender:    dbus.MakeVariant(":1.7"), dbus.FieldDestination: dbus.MakeVariant(":1.8"),
 			}}
 			var out bytes.Buffer
 			if err := message.EncodeTo(&out, order); err != nil {
@@ -37,6 +38,15 @@ func TestBusStreamDropsBadSignals(t *testing.T) {
 		got, err := io.ReadAll(&busconn.Stream{In: bufio.NewReader(bytes.NewReader(all)), Next: nextMessage, IsFramed: true})
 		if want := slices.Concat(signal, reply); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%v: got %d bytes and %v, want %d bytes", order, len(got), err, len(want))
+		}
+	}
+}
+
+func TestOnlyABroadcastIsTrusted(t *testing.T) {
+	t.Parallel()
+	for header, want := range map[string]bool{"/unit\x00:1.0\x00": false, "/unit\x00:1.7\x00:1.8\x00": true} {
+		if mayBeOfStranger([]byte(header)) != want {
+			t.Errorf("%q: want %t", header, want)
 		}
 	}
 }

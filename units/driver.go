@@ -46,8 +46,6 @@ type Driver struct {
 	subunitFiles sync.Map
 	// attempts maps a unit to its attempt.
 	attempts sync.Map
-	// cancellations maps a unit to the monotonic time at which something else has last canceled its job.
-	cancellations sync.Map
 	// reloaded has the units that FailedReload need not read, because no job of theirs has failed since it did.
 	reloaded sync.Map
 	// packages reads what the package manager does to the units.
@@ -77,6 +75,7 @@ func NewDriver(options Options) *Driver {
 	}
 	d.link.onSignal = d.handleSignal
 	d.link.ready = d.subscribe
+	d.link.ends.isWatched = d.watch.contains
 	for _, member := range []string{"JobRemoved", "Reloading", "UnitFilesChanged"} {
 		d.link.matches = append(d.link.matches, []dbus.MatchOption{
 			dbus.WithMatchSender(systemdName), dbus.WithMatchObjectPath(systemdObject),
@@ -184,7 +183,7 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 func (d *Driver) noteCanceledJob(unit string) {
 	isWatched := d.watch.contains(dbus.ObjectPath(busPath(unit)))
 	if isWatched || d.jobs.hasTasks() {
-		d.cancellations.Store(unit, monotonicNow())
+		d.link.ends.noteCancellation(unit, monotonicNow())
 	}
 	if isWatched {
 		d.watch.forget()

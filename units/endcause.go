@@ -33,7 +33,15 @@ type endRecord struct {
 	cause   endCause
 	run     monotonic
 	stopJob uint32
+	// canceledAt is when something else has last canceled its job.
+	canceledAt monotonic
+	// sweeps is that of the watch at the last change of the record.
+	sweeps int
 }
+
+// foreignRecords is how many other units may follow before one that nobody watches is forgotten. A unit that was added a moment ago is
+// not watched yet.
+const foreignRecords = 512
 
 // endWatch holds the records of all units, by their object paths. It is safe for concurrent use.
 type endWatch struct {
@@ -41,9 +49,40 @@ type endWatch struct {
 	records map[dbus.ObjectPath]endRecord
 	// since is the time from which no signal is missing.
 	since monotonic
+	// isWatched exempts a record from the sweeps. The next one comes at limit records.
+	isWatched     func(dbus.ObjectPath) bool
+	sweeps, limit int
 }
 
 func newEndWatch() *endWatch { return &endWatch{records: map[dbus.ObjectPath]endRecord{}, since: deaf} }
+
+// store bounds the records on a machine that keeps creating units. It needs the lock.
+func (w *endWatch) store(path dbus.ObjectPath, r endRecord) {
+	if len(w.records) >= w.limit {
+		maps.DeleteFunc(w.records, func(path dbus.ObjectPath, old endRecord) bool { return old.sweeps < w.sweeps && !w.isWatched(path) })
+		w.sweeps++
+		w.limit = len(w.records) + foreignRecords
+	}
+	r.sweeps = w.sweeps
+	w.records[path] = r
+}
+
+// noteCancellation records when the job of a unit was canceled, or forgets that with 0.
+func (w *endWatch) noteCancellation(unit string, at monotonic) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	path := unitObject(unit).path
+	r := w.records[path]
+	r.canceledAt = at
+	w.store(path, r)
+}
+
+func (w *endWatch) canceledAt(unit string) monotonic {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	return w.records[unitObject(unit).path].canceledAt
+}
 
 func (w *endWatch) listenFrom(since monotonic) {
 	w.mu.Lock()
@@ -70,7 +109,7 @@ func (w *endWatch) observe(path dbus.ObjectPath, st *state) {
 		r.ownJob = st.job
 	}
 	r.changedAt = st.changedAt
-	w.records[path] = r
+	w.store(path, r)
 }
 
 // jobFailed takes back a stop, because a stop job never fails. It was a start, or a restart that the start limit has ended.
@@ -80,7 +119,7 @@ func (w *endWatch) jobFailed(unit string, job uint32) {
 	if path := unitObject(unit).path; w.records[path].stopJob == job {
 		r := w.records[path]
 		r.cause = endUnasked
-		w.records[path] = r
+		w.store(path, r)
 	}
 }
 
@@ -98,17 +137,8 @@ func (w *endWatch) causeOf(st *state) endCause {
 	default:
 		r.cause = endUnasked
 		r.run = st.inactiveExit // it outlasts this connection
-		w.records[path] = r
+		w.store(path, r)
 
 		return endUnasked
-	}
-}
-
-// prune bounds the records on a machine that keeps creating units.
-func (w *endWatch) prune(isWatched func(dbus.ObjectPath) bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if len(w.records) > maxResults {
-		maps.DeleteFunc(w.records, func(path dbus.ObjectPath, _ endRecord) bool { return !isWatched(path) })
 	}
 }

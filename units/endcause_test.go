@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"unsafe"
 
 	"github.com/godbus/dbus/v5"
 
@@ -134,6 +135,46 @@ func TestEndWithoutSignalsIsUnknown(t *testing.T) {
 		f.play(t, "= 0")
 		if got := endOf(t, d); got != want {
 			t.Errorf("after %q: got %s, want %s", steps, got, want)
+		}
+	}
+}
+
+// TestRecordsOfOtherUnitsAreBounded stops one watched unit before many others come and go, and one that is not watched shortly before
+// their end.
+func TestRecordsOfOtherUnitsAreBounded(t *testing.T) {
+	t.Parallel()
+	const count = 20_000
+	w := newEndWatch()
+	w.isWatched = func(path dbus.ObjectPath) bool { return path == unitObject("watched.service").path }
+	w.listenFrom(1)
+	stop := func(unit string) {
+		w.observe(unitObject(unit).path, &state{activeState: "deactivating", job: 7, inactiveExit: 2})
+	}
+	stop("watched.service")
+	for i := range count {
+		if i == count-foreignRecords {
+			stop("new.service")
+		}
+		stop(fmt.Sprint("visit@", i, ".service"))
+	}
+	if len(w.records) > 3*foreignRecords {
+		t.Errorf("%d records", len(w.records))
+	}
+	for _, unit := range []string{"watched.service", "new.service"} {
+		if w.causeOf(&state{id: unit, inactiveExit: 2}) != endAsked {
+			t.Errorf("the stop of %s is forgotten", unit)
+		}
+	}
+}
+
+func TestSignalSharesNoMemoryWithItsMessage(t *testing.T) {
+	t.Parallel()
+	buffer := strings.Repeat("/a", 2048)
+	signal := &dbus.Signal{Sender: ":1.1", Path: dbus.ObjectPath(buffer[:2]), Body: []any{uint32(7), buffer[:4]}}
+	(&watcher{owner: ":1.1", onSignal: func(*dbus.Signal) {}}).DeliverSignal("", "", signal)
+	for _, text := range []string{string(signal.Path), signal.Body[1].(string)} {
+		if !strings.HasPrefix(text, "/a") || unsafe.StringData(text) == unsafe.StringData(buffer) {
+			t.Errorf("%q is no copy", text)
 		}
 	}
 }

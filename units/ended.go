@@ -174,7 +174,6 @@ func (d *Driver) Ended(ctx context.Context, units []string) ([]levels.Member, er
 	if err != nil {
 		return nil, fmt.Errorf("read members: %w", err)
 	}
-	s.ends.prune(d.watch.contains)
 	subunits, err := d.readSubunits(ctx, s, units)
 	if err != nil {
 		return nil, fmt.Errorf("read members: %w", err)

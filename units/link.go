@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -332,7 +333,18 @@ func (w *watcher) DeliverSignal(_, _ string, signal *dbus.Signal) {
 	trusted := w.owner != "" && signal.Sender == w.owner
 	w.mu.Unlock()
 	if trusted && w.onSignal != nil {
+		detach(signal)
 		w.onSignal(signal)
+	}
+}
+
+// detach copies the path and the texts of a signal. godbus cuts them from a buffer of 4 KiB, all of which each would keep alive.
+func detach(signal *dbus.Signal) {
+	signal.Path = dbus.ObjectPath(strings.Clone(string(signal.Path)))
+	for i, value := range signal.Body {
+		if text, isText := value.(string); isText {
+			signal.Body[i] = strings.Clone(text)
+		}
 	}
 }
 

@@ -126,7 +126,8 @@ func (p *PrivateConn) dial(ctx context.Context, address string) (*dbus.Conn, err
 	if err != nil {
 		return nil, err
 	}
-	stream := &busconn.Stream{WriteCloser: socket, In: bufio.NewReader(socket), Next: nextUsedMessage}
+	resting := &restingSocket{ReadWriteCloser: socket}
+	stream := &busconn.Stream{WriteCloser: resting, In: bufio.NewReaderSize(resting, signalBuffer), Next: nextUsedMessage}
 	conn, err := dbus.NewConn(stream, dbus.WithSignalHandler(p), p.countReceived())
 	if err != nil {
 		return nil, errors.Join(err, socket.Close())

@@ -4,6 +4,9 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/binary"
+	"io"
+	"sync/atomic"
+	"time"
 
 	"github.com/godbus/dbus/v5"
 
@@ -37,4 +40,39 @@ func unusedSignalSize(in *bufio.Reader) int {
 	}
 
 	return len(head) + body
+}
+
+const (
+	// signalDelay lets the signals of other units collect, so that a burst of them costs one wake-up.
+	signalDelay = 20 * time.Millisecond
+	// signalBuffer holds about 50 of them.
+	signalBuffer = 64 << 10
+	// replyTime is how long after a request nothing is delayed.
+	replyTime = time.Second
+)
+
+// restingSocket pauses after each read that has emptied it, unless a reply may be on its way.
+type restingSocket struct {
+	io.ReadWriteCloser
+
+	wroteAt atomic.Uint64
+	isEmpty bool
+}
+
+// Write implements io.Writer.
+func (s *restingSocket) Write(data []byte) (int, error) {
+	s.wroteAt.Store(uint64(monotonicNow()))
+
+	return s.ReadWriteCloser.Write(data)
+}
+
+// Read implements io.Reader.
+func (s *restingSocket) Read(into []byte) (int, error) {
+	if wroteAt := monotonic(s.wroteAt.Load()); s.isEmpty && monotonicNow().since(wroteAt) > replyTime {
+		time.Sleep(signalDelay)
+	}
+	count, err := s.ReadWriteCloser.Read(into)
+	s.isEmpty = count < len(into)
+
+	return count, err
 }

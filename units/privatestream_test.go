@@ -6,6 +6,8 @@ import (
 	"encoding/binary"
 	"io"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/godbus/dbus/v5"
 
@@ -32,4 +34,28 @@ func TestPrivateStreamDropsUnusedSignals(t *testing.T) {
 	if err != nil || !bytes.Equal(got, want.Bytes()) {
 		t.Errorf("read %q, %v; want %q", got, err, want.Bytes())
 	}
+}
+
+type bufferSocket struct{ bytes.Buffer }
+
+func (*bufferSocket) Close() error { return nil }
+
+func TestOnlySignalsWaitToBeRead(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		socket := &bufferSocket{*bytes.NewBufferString("abcde")}
+		s := &restingSocket{ReadWriteCloser: socket}
+		read := func(what string, want time.Duration) {
+			begin := time.Now()
+			if _, _ = s.Read(make([]byte, 2)); time.Since(begin) != want {
+				t.Errorf("%s: has waited for %v, want %v", what, time.Since(begin), want)
+			}
+		}
+		for range 3 {
+			read("while more is waiting", 0)
+		}
+		read("after the end of a burst", signalDelay)
+		_, _ = s.Write([]byte{0})
+		read("after a request", 0)
+	})
 }

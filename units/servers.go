@@ -45,6 +45,8 @@ type server struct {
 	// hasMain means that systemd watches a main process, which answers for the others.
 	hasMain   bool
 	processes listening.Processes
+	// parents has that of each process, so that a look reads only the new ones.
+	parents map[int]int
 	// commands is the digest of what a unit without a main process has run for its start at startedAt.
 	commands  string
 	startedAt monotonic
@@ -162,11 +164,21 @@ func (s *server) hasServed() bool { return s.HasServed(s.startedAt.since(0)) }
 
 func (s *server) readProcesses() (isKnown bool) {
 	pids, err := s.group.Processes()
-	if err == nil && !slices.Equal(pids, s.processes.All) {
-		s.processes = listening.Processes{All: pids, Daemons: lists.Filter(pids, process.IsDaemon)}
+	if err != nil || slices.Equal(pids, s.processes.All) {
+		return err == nil
 	}
+	parents := make(map[int]int, len(pids))
+	for _, pid := range pids {
+		parent, isKnown := s.parents[pid]
+		if _, hasParent := slices.BinarySearch(pids, parent); !isKnown || !hasParent && parent != 1 { // only an orphan gets another one
+			parent = process.Parent(pid)
+		}
+		parents[pid] = parent
+	}
+	s.parents = parents
+	s.processes = listening.Processes{All: pids, Daemons: lists.Filter(pids, func(pid int) bool { return parents[pid] == 1 })}
 
-	return err == nil
+	return true
 }
 
 func (s *server) look(now time.Duration, all []sockets.Socket) (hasChanged bool) {
@@ -238,6 +250,9 @@ func (d *Driver) withDeadServers(ctx context.Context, s *session, ended []levels
 	}
 	w.mu.Lock()
 	w.outdated = units
+	if len(w.all) > len(units)+foreignRecords { // each instance of a template has a new name
+		maps.DeleteFunc(w.all, func(unit string, _ *server) bool { return !slices.Contains(units, unit) })
+	}
 	suspects := lists.Filter(units, func(unit string) bool {
 		found := w.all[unit]
 

@@ -2,7 +2,11 @@ package units
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
+	"os"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -142,5 +146,21 @@ func TestServerIsKnownAgainAfterAQuickRestart(t *testing.T) {
 	}
 	if changes != 2 {
 		t.Errorf("%d looks have reported a change, want one for each start", changes)
+	}
+}
+
+// TestLookReadsOnlyNewProcessesAndOrphans has numbers that no process can have, so a reading gives the parent 0.
+func TestLookReadsOnlyNewProcessesAndOrphans(t *testing.T) {
+	t.Parallel()
+	const daemon, worker, child = 5_000_001, 5_000_002, 5_000_003
+	folder := t.TempDir()
+	s := &server{group: process.Group{7: folder}, parents: map[int]int{daemon: 1, worker: daemon}}
+	for _, want := range []map[int]int{{daemon: 1, worker: daemon, child: 0}, {worker: 0}} {
+		if err := os.WriteFile(folder+"/cgroup.procs", []byte(strings.Trim(fmt.Sprint(slices.Collect(maps.Keys(want))), "[]")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if !s.readProcesses() || !maps.Equal(s.parents, want) || slices.Contains(s.processes.Daemons, daemon) != (want[daemon] == 1) {
+			t.Errorf("got %v and %+v, want %v", s.parents, s.processes, want)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/godbus/dbus/v5"
@@ -42,7 +43,7 @@ func (w *statusWatch) set(path dbus.ObjectPath, text string, watch bool) bool {
 	defer w.mu.Unlock()
 	before, watched := w.texts[path]
 	if watched || watch {
-		w.texts[path] = text
+		w.texts[path] = strings.Clone(text) // see detach
 	}
 
 	return watched && before != text

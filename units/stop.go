@@ -51,7 +51,7 @@ func (d *Driver) Stop(ctx context.Context, action machine.StopUnits) ([]levels.M
 	for _, p := range w.parts {
 		if p.member.Outcome != levels.OutcomeSkipped {
 			d.restarts.forget(p.unit)
-			d.cancellations.Delete(p.unit)
+			d.link.ends.noteCancellation(p.unit, 0)
 		}
 	}
 	if err == nil && len(w.only) == 0 && stop.isTargetUp {

@@ -34,8 +34,7 @@ func (d *Driver) describeStops(ctx context.Context, s *session, states map[strin
 
 // interruptedAt returns when a stop has canceled the last start of the unit, which had begun or was still queued, or 0.
 func (d *Driver) interruptedAt(unit string, st *state) monotonic {
-	canceled, _ := d.cancellations.Load(unit)
-	if at, _ := canceled.(monotonic); at > st.inactiveExit && (st.inactiveExit > st.activeEnter || st.inactive() && at > st.activeExit) {
+	if at := d.link.ends.canceledAt(unit); at > st.inactiveExit && (st.inactiveExit > st.activeEnter || st.inactive() && at > st.activeExit) {
 		return at
 	}
 

@@ -60,11 +60,11 @@ func (g Group) CPUTime() (sum time.Duration) {
 	return sum
 }
 
-// IsDaemon reports whether the parent of a process is PID 1.
-func IsDaemon(pid int) bool {
+// Parent returns that of a process, or 0.
+func Parent(pid int) int {
 	var s State
 	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // it may have ended
 	s.addThread(string(stat), "")
 
-	return s.Parent == 1
+	return s.Parent
 }

@@ -146,11 +146,13 @@ func (t *tree) boundAddresses(unit string) map[netip.Addr]bindPlace {
 			return places
 		}
 	}
+	left := int64(maxSettingsSize)
 	for _, path := range append(t.unitPaths(unit), t.settingsFiles(unit)...) {
-		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > maxSettingsSize {
+		if info, err := os.Stat(path); err != nil || info.Size() > left {
 			continue
 		}
-		text, _ := os.ReadFile(path)
+		text := t.readText(path)
+		left -= int64(len(text))
 		addBindPlaces(places, t.systemPath(path), string(text))
 	}
 

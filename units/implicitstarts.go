@@ -1,7 +1,6 @@
 package units
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -52,8 +51,7 @@ func (t *tree) mountsFor(value, base string) []string {
 func (t *tree) udevWants() (out []startedUnit) {
 	dirs := []string{"/etc/udev/rules.d", "/run/udev/rules.d", "/usr/local/lib/udev/rules.d", "/usr/lib/udev/rules.d", "/lib/udev/rules.d"}
 	for _, file := range t.overlay("*.rules", dirs...) {
-		text, _ := os.ReadFile(file) // an unreadable one starts nothing
-		for _, name := range wantedByRules(string(text)) {
+		for _, name := range wantedByRules(string(t.readText(file))) { // an unreadable one starts nothing
 			out = append(out, startedUnit{starter{kind: startedByRule, by: filepath.Base(file), path: file}, t.canonical(name)})
 		}
 	}

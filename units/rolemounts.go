@@ -1,6 +1,10 @@
 package units
 
-import "github.com/cssc-ha/cssc/levels"
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/levels"
+)
 
 // RoleMount is a mount unit of a role or of all nodes, with its settings of the same names.
 type RoleMount struct {
@@ -12,6 +16,9 @@ type RoleMount struct {
 // includes those of /etc/fstab and those behind an automount unit.
 func (l Listed) RoleMounts(root string) []RoleMount {
 	installed := &Installed{tree: l.open(root, loadPath())}
+	if !slices.ContainsFunc(installed.tree.unitsWithFiles(), installed.tree.mountsAsSubunit) {
+		installed.tree.consistsOf = map[string][]string{} // each group asks in a takeover, and the index would read all unit files
+	}
 	found := map[string]RoleMount{}
 	for unit, members := range installed.tree.levelMembers() {
 		target, _ := parseTarget(unit)
@@ -36,4 +43,11 @@ func (l Listed) RoleMounts(root string) []RoleMount {
 	}
 
 	return mounts
+}
+
+// mountsAsSubunit reports whether a unit with PartOf= is a mount, or starts one.
+func (t *tree) mountsAsSubunit(unit string) bool {
+	started, _ := t.activates(unit)
+
+	return (unitType(unit) == "mount" || unitType(started) == "mount") && len(t.readPartOf(unit)) > 0
 }

@@ -3,7 +3,6 @@ package units
 import (
 	"bytes"
 	"context"
-	"os"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -27,8 +26,7 @@ func (s *session) statedKeys(ctx context.Context, name string) (stated map[strin
 	files, err := s.unitProperties(ctx, name, "Unit.FragmentPath", "Unit.DropInPaths")
 	stated = map[string]bool{}
 	for _, path := range append(value[[]string](files, "DropInPaths"), value[string](files, "FragmentPath")) {
-		text, _ := os.ReadFile(path)
-		for key := range settingsIn(parseUnitFile(bytes.NewReader(text)), "Service") {
+		for key := range settingsIn(parseUnitFile(bytes.NewReader((&tree{}).readText(path))), "Service") {
 			stated[key] = true
 		}
 	}

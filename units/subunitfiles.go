@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
 // subunitsOf returns the units whose files make them subunits of a member, members included. A template stands for all its instances.
@@ -36,21 +37,27 @@ func (t *tree) partOfIndex() map[string][]string {
 		return t.consistsOf
 	}
 	t.consistsOf = map[string][]string{}
+	for _, unit := range t.unitsWithFiles() {
+		for _, whole := range t.readPartOf(unit) {
+			t.addSubunit(whole, unit)
+		}
+	}
+
+	return t.consistsOf
+}
+
+// unitsWithFiles includes those that have only drop-ins. It leaves out the targets of cssc, of which each group has dozens.
+func (t *tree) unitsWithFiles() []string {
 	units := sortedUnits(t.files)
 	for _, folder := range sortedUnits(t.folders) {
 		if unit, ok := strings.CutSuffix(folder, ".d"); ok && t.files[unit] == nil {
 			units = append(units, unit)
 		}
 	}
-	for _, unit := range units {
-		if hasUnitType(unit) {
-			for _, whole := range t.readPartOf(unit) {
-				t.addSubunit(whole, unit)
-			}
-		}
-	}
 
-	return t.consistsOf
+	return lists.Filter(units, func(unit string) bool {
+		return hasUnitType(unit) && (unitType(unit) != "target" || !strings.HasPrefix(unit, names.UnitPrefix))
+	})
 }
 
 func (t *tree) addSubunit(whole, unit string) {

@@ -362,7 +362,9 @@ func (h *holder) repair() error {
 	if err != nil {
 		return err
 	}
-	if !state.present || state.connected && !h.connected {
+	// The view that addresses share may be from before the addition. Another first announcement would then delay that of the next address.
+	wasRemoved := !state.present && h.pending < announcements-1
+	if wasRemoved || state.connected && !h.connected {
 		h.pending = announcements
 	}
 	h.connected = state.connected

@@ -31,6 +31,8 @@ type node struct {
 	packets       uint64
 	isReady       bool
 	hasOpenMove   bool
+	// hasOldView hides the address from the first look after its addition.
+	hasOldView bool
 	// pausedUntil is the end of a pause of the cluster.
 	pausedUntil int64
 	// cached is what a switch answers to broadcast probes, and with proxiesUnicast to all probes.
@@ -89,8 +91,10 @@ func (n *node) inspect() (addressState, error) {
 	if !n.isDeaf {
 		n.packets++
 	}
+	isPresent := n.present() && !n.hasOldView
+	n.hasOldView = n.hasOldView && !n.present()
 
-	return addressState{present: n.present(), connected: !n.cut, received: n.packets}, n.linkError
+	return addressState{present: isPresent, connected: !n.cut, received: n.packets}, n.linkError
 }
 
 func (n *node) user() (string, error) {

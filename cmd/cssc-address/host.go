@@ -289,6 +289,9 @@ func (s *systemHost) setOn(device int, lifetime time.Duration) error {
 	if err := s.recordPrefix(len(others) > 0 || !f.entry.IsSingleIP()); err != nil {
 		return err
 	}
+	if !isNew && s.request.Link == 0 && isDeaf(f.entry.Addr()) {
+		_ = s.kernel.removeEntry(f.entry, device) // it may have expired
+	}
 	err := s.renew(f, device, lifetime)
 	if err != nil {
 		return fmt.Errorf("add the address: %w", err)
@@ -407,9 +410,8 @@ func (s *systemHost) heard() claim {
 	if s.near == nil {
 		return claim{}
 	}
-	heard, _ := s.near.heard()
 
-	return heard
+	return s.near.heard()
 }
 
 func (s *systemHost) announce(isFirst bool) error {

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,6 +28,9 @@ import (
 
 // fallbackRole stands for an address of the vice whose unit is also active on the master.
 const fallbackRole = "vice-or-master"
+
+// gcPercent keeps the heap from filling its default of 4 MiB, which is several times what the addresses need.
+const gcPercent = 25
 
 func main() { os.Exit(run(context.Background(), os.Args[1:], os.Stdout, os.Stderr)) }
 
@@ -172,9 +176,9 @@ func (c *command) execute(ctx context.Context) error {
 	k.resetsConnections = connections == "reset" || (c.stop || c.reload) && connections != "keep"
 	switch {
 	case c.stop && c.MAC != "": // a process of its own may have been killed
-		return errors.Join(stop(addressunit.RunDir, instance, k.release), k.macvlans.sweep())
+		return errors.Join(stop(addressunit.RunDir, instance, k.reset, k.release), k.macvlans.sweep())
 	case c.stop:
-		return stop(addressunit.RunDir, instance, k.release)
+		return stop(addressunit.RunDir, instance, k.reset, k.release)
 	case c.reload:
 		notify("STATUS=\nERRNO=0") // those of an earlier reload
 
@@ -183,6 +187,7 @@ func (c *command) execute(ctx context.Context) error {
 		return k.withHost(ctx, c.request, unitPort{}, &k.packets, probeUnused)
 	}
 	lease.LockProgram()
+	debug.SetGCPercent(gcPercent)
 	if c.serve {
 		return serve(ctx, k)
 	}

@@ -13,11 +13,9 @@ import (
 
 	"github.com/mdlayher/ethernet"
 	"github.com/mdlayher/packet"
-	"github.com/vishvananda/netlink"
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 
-	"github.com/cssc-ha/cssc/internal/linux/ifaddr"
 	"github.com/cssc-ha/cssc/internal/linux/neighbor"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
@@ -27,9 +25,6 @@ const (
 	// answer may take. Neighbors answer within a millisecond, and the clients wait meanwhile.
 	probes        = 2
 	probeInterval = 5 * time.Millisecond
-	// shortInterval is how long an answer may take after one of at most maxKnown known neighbors has answered.
-	shortInterval = 2 * time.Millisecond
-	maxKnown      = 3
 	// pollInterval is the interval for reading the answers to a probe. A blocking read would miss those that another address of the
 	// socket has read.
 	pollInterval = 500 * time.Microsecond
@@ -122,8 +117,8 @@ type sharedSocket struct {
 	closeBudget func()
 	// users has an address twice while it passes from one unit to another.
 	users []*neighbors
-	// knownAskedAt is when known neighbors were last asked, and readAt when the packets were last read.
-	knownAskedAt, readAt time.Time
+	// readAt is when the packets were last read.
+	readAt time.Time
 	// low and high are the range of the filter.
 	low, high uint32
 }
@@ -138,12 +133,8 @@ type neighbors struct {
 	ip       netip.Addr
 	pacer    pacer
 
-	// The table's mutex guards the other fields. received is the claim since the last call of heard.
+	// received is the claim since the last call of heard. The table's mutex guards it.
 	received claim
-	// known are neighbors that are asked for their own addresses, each with the address of this node in its network. The first answer
-	// shows how long answers take, and sets answered.
-	known    map[netip.Addr]netip.Addr
-	answered bool
 }
 
 // join opens or shares the socket for an address. pace lacks only its budget.
@@ -193,26 +184,21 @@ func (n *neighbors) leave() {
 	}
 }
 
-// probe asks twice, and returns the first machine that claims the address. poll also reports whether a known neighbor has answered.
-func probe(ask func() error, poll func() (user string, answered bool)) (string, error) {
-	interval := probeInterval
+// probe calls ask twice, and returns the first machine that claims the address.
+func probe(ask func(isFirst bool) error, poll func() (user string)) (string, error) {
 	polls := time.NewTicker(pollInterval)
 	defer polls.Stop()
-	for range probes {
-		if err := ask(); err != nil {
+	for i := range probes {
+		if err := ask(i == 0); err != nil {
 			return "", err
 		}
 		// The time of an answer begins after the question, which a busy machine may delay. The last poll follows the deadline.
-		for deadline, isOver := time.Now().Add(interval), false; !isOver; {
+		for deadline, isOver := time.Now().Add(probeInterval), false; !isOver; {
 			isOver = !time.Now().Before(deadline)
-			user, answered := poll()
-			switch {
-			case user != "":
+			if user := poll(); user != "" {
 				return user, nil
-			case answered && interval == probeInterval:
-				interval = shortInterval
-				isOver = true
-			case !isOver:
+			}
+			if !isOver {
 				<-polls.C
 			}
 		}
@@ -229,36 +215,6 @@ func isOwn(hardware string) bool {
 	return slices.ContainsFunc(all, func(one net.Interface) bool {
 		return one.HardwareAddr.String() == hardware && !macvlanNames.MatchString(one.Name)
 	})
-}
-
-// findKnown returns neighbors with which the kernel has spoken, such as other nodes of the cluster.
-func (n *neighbors) findKnown() map[netip.Addr]netip.Addr {
-	n.table.mu.Lock()
-	isRecent := time.Since(n.socket.knownAskedAt) < retryInterval // many addresses would ask them all at once
-	if !isRecent {
-		n.socket.knownAskedAt = time.Now()
-	}
-	n.table.mu.Unlock()
-	if n.ip.Is6() || isRecent {
-		return nil
-	}
-	known := map[netip.Addr]netip.Addr{}
-	all, _ := netlink.NeighList(n.link.Index, netlink.FAMILY_V4) // without any, answers get more time
-	entries, _ := ifaddr.List()
-	const spoken = netlink.NUD_REACHABLE | netlink.NUD_STALE | netlink.NUD_DELAY | netlink.NUD_PROBE
-	for _, one := range all {
-		ip, ok := netip.AddrFromSlice(one.IP)
-		if ip = ip.Unmap(); !ok || ip == n.ip || one.State&spoken == 0 || len(known) == maxKnown {
-			continue
-		}
-		for _, own := range entries {
-			if own.Link == n.link.Index && !own.IsLeased && own.Addr() != n.ip && own.Contains(ip) {
-				known[ip] = own.Addr()
-			}
-		}
-	}
-
-	return known
 }
 
 // send sends a frame, unless encoding it has failed.
@@ -292,44 +248,20 @@ func (n *neighbors) user() (string, error) {
 	if !n.pacer.mayTake() {
 		return "", errThrottled
 	}
-	ownProbes := 1
-	var known map[netip.Addr]netip.Addr
-	if n.pacer.mayAddOptional() {
-		ownProbes = probes
-		known = n.findKnown()
-	}
 	n.heard() // earlier claims are out of date
-	n.table.mu.Lock()
-	n.known = known
-	n.answered = false
-	n.table.mu.Unlock()
-	answered := false
-	ask := func() error {
-		ownProbes--
-		if ownProbes < 0 {
+	ask := func(isFirst bool) error {
+		if !isFirst && !n.pacer.mayRepeatProbe() {
 			return nil
 		}
-		err := n.send(n.protocol.probe(ethernet.Broadcast))
-		for ip, own := range known {
-			if err == nil && !answered && n.pacer.mayAddOptional() {
-				err = n.send(arpProtocol{link: n.link}.request(ethernet.Broadcast, own, ip))
-			}
-		}
 
-		return err
+		return n.send(n.protocol.probe(ethernet.Broadcast))
 	}
 
-	return probe(ask, func() (string, bool) {
-		var heard claim
-		heard, answered = n.heard()
-
-		return heard.user, answered
-	})
+	return probe(ask, func() string { return n.heard().user })
 }
 
-// heard reads the waiting packets without blocking. It returns a claim of another machine since the last call, an answer if there is
-// one, and whether a known neighbor has answered.
-func (n *neighbors) heard() (heard claim, answered bool) {
+// heard reads the waiting packets without blocking. It returns a claim of another machine since the last call, an answer if there is one.
+func (n *neighbors) heard() (heard claim) {
 	n.table.mu.Lock()
 	defer n.table.mu.Unlock()
 	if now := time.Now(); now.Sub(n.socket.readAt) >= pollInterval/2 { // else another address has just done so
@@ -339,7 +271,7 @@ func (n *neighbors) heard() (heard claim, answered bool) {
 	heard = n.received
 	n.received = claim{}
 
-	return heard, n.answered
+	return heard
 }
 
 func (s *sharedSocket) receive(p protocol) {
@@ -366,6 +298,5 @@ func (s *sharedSocket) deliver(ip netip.Addr, found claim) {
 		if n.ip == ip && !n.received.isAnswer && found != n.received && !isOwn(found.user) {
 			n.received = found
 		}
-		n.answered = n.answered || found.isAnswer && n.known[ip].IsValid()
 	}
 }

@@ -12,47 +12,50 @@ import (
 
 // TestQuestionsAreShort
 //
-// Goal: clients wait 10 ms at most for the questions who uses the address, less if a known neighbor answers, and a busy machine
-// misses no answer.
-// Method: nobody answers; then only a known neighbor, which ends the time for the first question; then a neighbor answers 4 ms after
-// a question that was sent 50 ms late; then the answer arrives while this process is paused for 50 ms.
+// Goal: clients wait 10 ms at most for the questions who uses the address, and a busy machine misses no answer.
+// Method: nobody answers; then a neighbor answers 4 ms after a question that was sent 50 ms late; then the answer arrives while this
+// process is paused for 50 ms.
 func TestQuestionsAreShort(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		for answered, want := range map[bool]time.Duration{false: 10 * time.Millisecond, true: shortInterval} {
-			begin, asked := time.Now(), 0
-			user, err := probe(func() error { asked++; return nil }, func() (string, bool) { return "", answered })
-			if waited := time.Since(begin); waited != want || asked != probes || user != "" || err != nil {
-				t.Errorf("a known neighbor answers: %v: got %q, %v after %v and %d questions", answered, user, err, waited, asked)
-			}
+		begin, asked := time.Now(), 0
+		count := func(bool) error {
+			asked++
+
+			return nil
+		}
+		user, err := probe(count, func() string { return "" })
+		if waited := time.Since(begin); waited != 10*time.Millisecond || asked != probes || user != "" || err != nil {
+			t.Errorf("without an answer: got %q, %v after %v and %d questions", user, err, waited, asked)
 		}
 		var sentAt time.Time
-		sendLate := func() error {
+		sendLate := func(bool) error {
 			time.Sleep(50 * time.Millisecond)
 			sentAt = time.Now()
 
 			return nil
 		}
-		user, err := probe(sendLate, func() (string, bool) {
+		user, err = probe(sendLate, func() string {
 			if time.Since(sentAt) < 4*time.Millisecond {
-				return "", false
+				return ""
 			}
 
-			return lastHolder, false
+			return lastHolder
 		})
 		if user == "" || err != nil {
 			t.Errorf("with a late question: got %q, %v", user, err)
 		}
-		asked, wasPaused := 0, false
-		user, err = probe(func() error { asked++; return nil }, func() (string, bool) {
+		asked = 0
+		wasPaused := false
+		user, err = probe(count, func() string {
 			if wasPaused {
-				return lastHolder, false
+				return lastHolder
 			}
 			if wasPaused = asked == probes; wasPaused {
 				time.Sleep(50 * time.Millisecond)
 			}
 
-			return "", false
+			return ""
 		})
 		if user == "" || err != nil {
 			t.Errorf("with a late read: got %q, %v", user, err)

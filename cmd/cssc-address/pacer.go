@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/cssc-ha/cssc/internal/linux/neighbor"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
 // precedenceTime is the time for which a refused packet holds back less urgent ones. Its sender tries again earlier.
@@ -38,18 +39,22 @@ type pacer struct {
 	announceTurn, probeTurn int64
 }
 
-// mayTake permits the probe before an address is added, together with its first announcement.
+// mayTake permits the probe before an address is added, together with its first announcement. Other addresses may be about to follow, so
+// routine packets then wait.
 func (p *pacer) mayTake() bool {
 	if !p.reserve(ofFirstProbe, 2) {
 		return false
 	}
 	p.announceBy = p.now() + int64(neighbor.PermitTime)
+	p.budget.WaitingUntil[ofFirstProbe].Store(p.now() + int64(precedenceTime))
 
 	return true
 }
 
-// mayAddOptional permits a packet that only makes a probe faster or more certain, on a quiet interface.
-func (p *pacer) mayAddOptional() bool { return p.takeSlots(1, p.rate*2/3) }
+// mayRepeatProbe permits a second probe, which only makes the first more certain. The default rate has no room for it.
+func (p *pacer) mayRepeatProbe() bool {
+	return p.takeSlots(1, max(p.rate*2/3, addressunit.DefaultARPRate))
+}
 
 func (p *pacer) mayAnnounce(isFirst bool) bool {
 	switch {

@@ -95,6 +95,13 @@ func TestRateServesFirstAnnouncementsFirst(t *testing.T) {
 	}
 }
 
+func TestOldViewCausesNoSecondFirstAnnouncement(t *testing.T) {
+	t.Parallel()
+	if n := runPaced(t, 1, func(_ int, n *node) { n.hasOldView = true })[0]; n.announced[1] < ms(200) {
+		t.Errorf("announced at %v", n.announced[:3])
+	}
+}
+
 // TestRateHidesNoConflict has another machine for every tenth address. Each must fail or name that machine.
 func TestRateHidesNoConflict(t *testing.T) {
 	t.Parallel()
@@ -122,5 +129,23 @@ func TestRateFailsNoAddressBehindACache(t *testing.T) {
 				t.Errorf("address %d: %v, added at %v, announced at %v, status %q", i, n.err, time.Duration(n.addedAt), n.announced, n.problem)
 			}
 		}
+	}
+}
+
+// TestNoOtherPacketDelaysFiveAddresses starts them one after the other, as systemd does, beside two packets of the network check.
+func TestNoOtherPacketDelaysFiveAddresses(t *testing.T) {
+	t.Parallel()
+	budget := &neighbor.Budget{}
+	now := ms(5000)
+	budget.Take(addressunit.DefaultARPRate, 2, 0, now)
+	for i := range 5 {
+		p := &pacer{budget: budget, rate: addressunit.DefaultARPRate, now: func() int64 { return now }}
+		if !p.mayTake() || p.mayRepeatProbe() || !p.mayAnnounce(true) || p.mayProbe(ofRoutine) || !budget.IsAwaited(neighbor.Urgencies, now) {
+			t.Errorf("address %d must wait, or a packet that is not needed goes first", i)
+		}
+		now += ms(40)
+	}
+	if p := (&pacer{budget: budget, rate: 100, now: func() int64 { return now }}); !p.mayRepeatProbe() {
+		t.Error("a high rate allows no second probe")
 	}
 }

@@ -273,8 +273,9 @@ func askHolder(ctx context.Context, dir, line string) (string, error) {
 }
 
 // stop withdraws the request and removes the addresses, even if the holder is dead or frozen. It waits only for a renewal in
-// progress. If the holder has given the unit up, stop returns the reason, so that the unit fails.
-func stop(dir, instance string, remove func([]request) error) error {
+// progress. If the holder has given the unit up, stop returns the reason, so that the unit fails. The reset of many connections
+// takes long, so it comes first, while the addresses still answer.
+func stop(dir, instance string, reset func([]request), remove func([]request) error) error {
 	file, err := openRequest(dir, instance)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -283,10 +284,12 @@ func stop(dir, instance string, remove func([]request) error) error {
 		return fmt.Errorf("withdraw the request: %w", err)
 	}
 	defer func() { _ = file.Close() }()
+	r, _ := file.read() // the next reading reports an error
+	reset(lastHeld(dir, instance, r.addresses()))
 	if err := errors.Join(os.Remove(file.Name()), unix.Flock(int(file.Fd()), unix.LOCK_EX)); err != nil {
 		return fmt.Errorf("withdraw the request: %w", err)
 	}
-	r, err := file.read()
+	r, err = file.read()
 	err = errors.Join(err, remove(lastHeld(dir, instance, r.addresses())))
 	if r.Failure != "" {
 		err = errors.Join(errors.New(r.Failure), err)

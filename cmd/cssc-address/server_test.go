@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -113,7 +114,7 @@ func (s *testServer) startAndAdd() heldAddress {
 
 // stop runs the stop command, and returns the interface from which it has removed the address.
 func (s *testServer) stop() (link int, err error) {
-	err = stop(s.dir, s.ip().String(), func(all []request) error {
+	err = stop(s.dir, s.ip().String(), func([]request) {}, func(all []request) error {
 		link = all[0].Link
 
 		return nil
@@ -144,6 +145,23 @@ func TestStopWaitsForARenewal(t *testing.T) {
 	held.file.unlock()
 	if link := <-removed; link != 7 || held.file.lock() {
 		t.Errorf("the address was removed from interface %d, and its request stands: %v", link, held.file.lock())
+	}
+}
+
+func TestAddressStillAnswersDuringTheReset(t *testing.T) {
+	t.Parallel()
+	s := newTestServer(t)
+	s.run()
+	held := s.startAndAdd()
+	var stands []bool
+	note := func([]request) { stands = append(stands, held.file.isLinked()) }
+	err := stop(s.dir, s.ip().String(), note, func(all []request) error {
+		note(all)
+
+		return nil
+	})
+	if err != nil || !slices.Equal(stands, []bool{true, false}) {
+		t.Errorf("got %v, and the request stands at the reset and at the removal: %v", err, stands)
 	}
 }
 

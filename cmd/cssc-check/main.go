@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"sync"
 
 	"github.com/cssc-ha/cssc/internal/base/names"
@@ -27,12 +28,16 @@ const usage = `Usage: cssc-check serve      run the checks that the agent asks f
 systemd starts this program, see cssc-check(8).
 `
 
+// gcPercent keeps the heap from filling its default of 4 MiB, which is several times what the checks need.
+const gcPercent = 25
+
 func main() { os.Exit(program.Run(run)) }
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	var err error
 	switch {
 	case len(args) == 1 && args[0] == "serve":
+		debug.SetGCPercent(gcPercent)
 		err = serveSocket(ctx, stderr)
 	case len(args) == 1 && args[0] == "stand-in":
 		err = runStandIn(ctx)

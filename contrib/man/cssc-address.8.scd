@@ -78,7 +78,8 @@ outside a pause, the unit fails. Loss of carrier does not fail it.
 
 ## Connections
 
-When an address is stopped, the program resets its TCP connections. This needs a kernel with CONFIG_INET_DIAG_DESTROY, such as Debian's. To
+When an address is stopped, the program resets its TCP connections. With more than 1,000, it does so while the address still answers, for up
+to 2 s. The reset needs a kernel with CONFIG_INET_DIAG_DESTROY, such as Debian's. To
 let requests finish instead, give the address a lower _level_ than the service.
 
 If the node also has the address on lo, as for direct routing, its connections to the address outlast its role. Its checks of the address
@@ -104,7 +105,8 @@ master keeps its role, unless clients cannot reach it.
 Announcements are repeated every 2 s.
 
 Tests and announcements stay within _limits.arp_rate_, because a switch may disable a port that sends more. The kernel's own packets are not
-counted. The default is enough to move five addresses at once, and ten within a second. Further addresses are added after 2 s without a test
+counted. The default is enough for a switchover to move five addresses at once, and the next five a second later. After a power cut the
+network check has sent more, so fewer may move at once. Further addresses are added after 2 s without a test
 for conflicts, and about ten are announced each second.
 
 ## Prefix and source

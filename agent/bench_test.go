@@ -259,6 +259,34 @@ func BenchmarkLevelOfAThousand(b *testing.B) {
 	b.ReportMetric(float64(publications)/float64(b.N), "publications/op")
 }
 
+// BenchmarkLateRegistrations reports the time of one registration on a node that is up, with its call if it catches up.
+func BenchmarkLateRegistrations(b *testing.B) {
+	for _, catchUp := range []bool{false, true} {
+		for _, count := range []int{100, 1000} {
+			b.Run(fmt.Sprintf("catch-up=%t/%d", catchUp, count), func(b *testing.B) {
+				for b.Loop() {
+					registerLate(b, count, catchUp)
+				}
+				b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N*count), "µs/registration")
+			})
+		}
+	}
+}
+
+func registerLate(b *testing.B, count int, catchUp bool) {
+	b.Helper()
+	bus, register, stop := startEcho(b)
+	defer stop()
+	register("last", 1)
+	<-bus.ready
+	for i := range count - 1 {
+		r := levels.Registration{Component: fmt.Sprint("c", i), Client: ":1.2", Position: levels.Position{Sequence: levels.Init}, CatchUp: catchUp}
+		if _, err := bus.agent.Register(b.Context(), r); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
+
 func (idleUnits) Conflicts(context.Context, string) ([]string, error) { return nil, nil }
 
 func (idleUnits) SliceUses(context.Context, []string) ([]serviceunit.SliceUse, error) {

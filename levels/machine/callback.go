@@ -267,6 +267,10 @@ func (t *tracker) wake() levels.Instant {
 	return at
 }
 
+// maxWaitingListed is how many components of one client show that it is catching up. With all of them, each step would cost as much as
+// the client has callbacks.
+const maxWaitingListed = 32
+
 // unreadyComponents returns the components that do not have the node's role, one entry for each. It has failed or is waiting.
 func (t *tracker) unreadyComponents(hasEnded func(unit string) bool) (members []levels.MemberView) {
 	if len(t.CatchUps)+len(t.Absent)+len(t.Ending) == 0 {
@@ -301,8 +305,13 @@ func (t *tracker) unreadyComponents(hasEnded func(unit string) bool) (members []
 			add(&r, levels.OutcomeWaiting, reasonEnding)
 		}
 	}
+	mandatory := map[levels.ClientID]int{}
 	for i := range t.CatchUps {
-		add(&t.CatchUps[i].Registration, levels.OutcomeWaiting, reasonCatchingUp)
+		if r := &t.CatchUps[i].Registration; mandatory[r.Client] < maxWaitingListed {
+			before := len(members)
+			add(r, levels.OutcomeWaiting, reasonCatchingUp)
+			mandatory[r.Client] += lists.Count(members[before:], func(m levels.MemberView) bool { return !m.Optional })
+		}
 	}
 
 	return members

@@ -198,9 +198,14 @@ func (t *tracker) refreshCatchUps() {
 
 // forgetRestarted follows each step. Between runs, a process that has caught up has a complete role.
 func (t *tracker) forgetRestarted() {
-	t.Restarted = slices.DeleteFunc(t.Restarted, func(name string) bool {
-		return !t.run.exists() && !slices.ContainsFunc(t.CatchUps, func(c catchUp) bool { return c.Component == name })
-	})
+	if t.run.exists() || len(t.Restarted) == 0 {
+		return
+	}
+	isBehind := make(map[string]bool, len(t.CatchUps))
+	for i := range t.CatchUps {
+		isBehind[t.CatchUps[i].Component] = true
+	}
+	t.Restarted = slices.DeleteFunc(t.Restarted, func(name string) bool { return !isBehind[name] })
 }
 
 // retryInit follows a promote. A call of init that has failed during it may have needed the master, so it counts only if it fails again.

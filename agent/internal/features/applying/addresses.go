@@ -119,13 +119,26 @@ func (f *Feature) IsVacant(ctx context.Context, addresses []migration.Address) b
 		!slices.ContainsFunc(answer.Results, func(result levels.CheckView) bool { return result.State != levels.CheckPassing })
 }
 
+// probesAtOnce bounds the processes that probe. The default rate has no room for more.
+const probesAtOnce = 8
+
 // runAddressProbes probes once for each address.
 func (f *Feature) runAddressProbes(ctx context.Context, _ levels.NodeID, asked addressProbeRequest,
 ) (answer addressProbeResponse, err error) {
-	timeout := trialStartTime + time.Duration(len(asked.Addresses))*orderStartTime // all run at once
+	for some := range slices.Chunk(asked.Addresses, probesAtOnce) {
+		if err := f.probeSome(ctx, some, &answer); err != nil {
+			return answer, err
+		}
+	}
+
+	return answer, nil
+}
+
+func (f *Feature) probeSome(ctx context.Context, addresses []probedAddress, answer *addressProbeResponse) error {
+	timeout := trialStartTime + probesAtOnce*orderStartTime
 	rate := fmt.Sprintf("--arp-rate=%d", f.Config().ARPRate())
 	var request checkwire.Request
-	for _, address := range asked.Addresses {
+	for _, address := range addresses {
 		if hasAddress(f.Config(), address.IP.Addr()) {
 			continue
 		}
@@ -135,11 +148,12 @@ func (f *Feature) runAddressProbes(ctx context.Context, _ levels.NodeID, asked a
 			Interval: time.Hour, Timeout: timeout, Fall: 1, Rise: 1,
 		}})
 	}
-	answer.Results, err = f.runOrders(ctx, request, func(result checkwire.Result) {
+	results, err := f.runOrders(ctx, request, func(result checkwire.Result) {
 		if result.ExitStatus == addressunit.ExitInUse {
 			answer.InUse = append(answer.InUse, request.Orders[result.ID].Check.Name)
 		}
 	})
+	answer.Results = append(answer.Results, results...)
 
-	return answer, err
+	return err
 }

@@ -196,11 +196,11 @@ func (p *rolloutPart) noteFailures(now levels.Instant) {
 	_, moved := config.ChangedAddresses(*p.before, *p.Config())
 	var failures []string
 	for _, member := range p.View.EndedMembers {
-		isMoved := slices.ContainsFunc(moved, func(address config.Address) bool { return address.Unit() == member.Unit })
-		text := fmt.Sprintf("%s did not start: %s; to find the cause, run there: journalctl -b -u %s",
-			member.Unit, member.Reason, shell.Quote(member.Unit))
-		if member.Outcome == levels.OutcomeFailed && member.Component == "" && (isMoved || !slices.Contains(p.members, member.Unit)) {
-			failures = lists.AppendNew(failures, text)
+		isMoved := func(address config.Address) bool { return address.Unit() == member.Unit }
+		hasFailed := member.Outcome == levels.OutcomeFailed && member.Component == ""
+		if hasFailed && (slices.ContainsFunc(moved, isMoved) || !slices.Contains(p.members, member.Unit)) {
+			failures = lists.AppendNew(failures, fmt.Sprintf("%s did not start: %s; to find the cause, run there: journalctl -b -u %s",
+				member.Unit, member.Reason, shell.Quote(member.Unit)))
 		}
 	}
 	if len(failures) > 0 {

@@ -40,8 +40,9 @@ type localDataPart struct {
 	*Feature
 
 	dial checker.Dialer
-	// all are the orders that follow from source and members.
+	// all are the orders that follow from source and members. version counts their changes, because a comparison takes long.
 	all     []checkwire.DataOrder
+	version int
 	source  *config.Config
 	members map[levels.Target][]string
 	// watch is nil while this node observes nothing.
@@ -62,8 +63,18 @@ type localDataPart struct {
 }
 
 type dataWatch struct {
-	orders []checkwire.DataOrder
-	stop   context.CancelFunc
+	orders  []checkwire.DataOrder
+	version int
+	stop    context.CancelFunc
+}
+
+// has reports whether it runs these orders, which are of that version.
+func (w *dataWatch) has(orders []checkwire.DataOrder, version int) bool {
+	if w == nil {
+		return len(orders) == 0
+	}
+
+	return w.version == version && slices.EqualFunc(w.orders, orders, func(a, b checkwire.DataOrder) bool { return a.Known == b.Known })
 }
 
 type lastLook struct {
@@ -85,7 +96,10 @@ func (p *localDataPart) orders() []checkwire.DataOrder {
 	if c := p.Config(); c != p.source || !maps.EqualFunc(p.members, p.Units.Members, slices.Equal) {
 		p.source = c
 		p.members = maps.Clone(p.Units.Members)
-		p.all = checker.DataOrders(c, p.members)
+		if all := checker.DataOrders(c, p.members); !reflect.DeepEqual(all, p.all) {
+			p.all = all
+			p.version++
+		}
 	}
 
 	return p.all
@@ -139,7 +153,7 @@ func (p *localDataPart) follow(now levels.Instant) {
 		clear(p.seen)
 		p.withheld = nil
 	}
-	if orders := p.wanted(); p.watch == nil && len(orders) > 0 || p.watch != nil && !reflect.DeepEqual(orders, p.watch.orders) {
+	if orders := p.wanted(); !p.watch.has(orders, p.version) {
 		p.setWatch(orders)
 	}
 	if p.blind != nil && p.blindSince != 0 && now >= p.blindSince.Add(blindDelay) {
@@ -174,7 +188,7 @@ func (p *localDataPart) setWatch(orders []checkwire.DataOrder) {
 		return
 	}
 	ctx, stop := context.WithCancel(p.Tasks.Context())
-	watch := &dataWatch{orders, stop}
+	watch := &dataWatch{orders, p.version, stop}
 	p.watch = watch
 	observe := func(results []checkwire.Result, err error) {
 		if len(results) == len(orders) {
@@ -234,7 +248,7 @@ func (p *localDataPart) changes() (found map[string]agreed.LocalData, ended []st
 	if len(p.seen)+len(stored.LocalData) == 0 || p.inSync.term() == 0 || p.inSync.holdsMaster() {
 		return nil, nil
 	}
-	services := map[string]localdata.Service{}
+	services := make(map[string]localdata.Service, len(p.orders()))
 	for _, order := range p.orders() {
 		_, isKnown := stored.LocalData[order.Unit]
 		seen := p.seen[order.Unit]

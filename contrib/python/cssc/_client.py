@@ -142,7 +142,7 @@ class Client:
         configuration. The agent may call before this method returns.
 
         Returns when the agent has acknowledged, or raises its error: InvalidArgs, AlreadyRegistered, AccessDenied,
-        LimitsExceeded, or Busy past registrations_per_client. Without an agent it waits at most ``wait`` seconds and
+        LimitsExceeded, or Busy past a limit of registrations. Without an agent it waits at most ``wait`` seconds and
         then raises Timeout, and nothing is registered. With 0 it returns at once, and an error is only logged.
         """
         options = options_of(cookie, timeout, on_failure, catch_up)

@@ -324,8 +324,8 @@ class ConnectionManager(Dispatcher):
             self._subscribe_cancellation(link, link.owner)
             path = self._register_now(link, registered)
         except Error as error:
-            # The agent calls this limit Busy too, but no wait ends it.
-            if isinstance(error, TRANSIENT) and "limits.registrations_per_client" not in str(error):
+            # The agent calls the limits of a client and of the node Busy too, but no wait ends them.
+            if isinstance(error, TRANSIENT) and "limits.registrations" not in str(error):
                 raise
             with self._changed:
                 if registered.acknowledged.done():

@@ -326,11 +326,12 @@ class Restarts(ClientCase):
         agent("answer")
         self.assertEqual(agent("registrations"), "naming/init/3/0/0s/inherit")
 
-    def test_the_limit_of_a_client_is_named_at_once(self) -> None:
+    def test_a_limit_of_registrations_is_named_at_once(self) -> None:
         self.addCleanup(agent, "fail", "Register")
-        agent("fail", "Register", "org.cssc.Agent1.Error.Busy", ": raise limits.registrations_per_client")
-        with self.assertRaisesRegex(cssc.Busy, "registrations_per_client"):
-            self.client.register("other", "init", 0, self.later)
+        for limit in ("limits.registrations_per_client", "limits.registrations"):
+            agent("fail", "Register", "org.cssc.Agent1.Error.Busy", f": raise {limit}")
+            with self.assertRaisesRegex(cssc.Busy, limit):
+                self.client.register("other", "init", 0, self.later)
         agent("fail", "Register", "org.cssc.Agent1.Error.Busy")
         with self.assertRaises(cssc.Timeout):  # an overload is waited for
             self.client.register("other", "init", 0, self.later, wait=0.1)

@@ -86,6 +86,7 @@ func TestTrialSoak(t *testing.T) {
 			deck = events()
 			s.random.Shuffle(len(deck), func(i, j int) { deck[i], deck[j] = deck[j], deck[i] })
 		}
+		s.visit(s.Servers)
 		s.play(fmt.Sprint("minute ", minute+1), deck[0], ticks)
 		deck, samples = deck[1:], append(samples, measure(t, s.Servers))
 	}
@@ -96,7 +97,8 @@ func TestTrialSoak(t *testing.T) {
 	for _, name := range growing(samples) {
 		all := series(samples, name)
 		late := all[len(all)/2:]
-		t.Errorf("%s keeps growing, by %.2f for each event: %v", name, float64(late[len(late)-1]-late[0])/float64(len(late)), all)
+		each := float64(late[len(late)-1]-late[0]) / float64(len(late))
+		t.Errorf("%s keeps growing, by %.2f for each event, or %.3f for each foreign unit: %v", name, each, each/visitsPerMinute, all)
 	}
 	s.play("at the end", update, nil)
 }

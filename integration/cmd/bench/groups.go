@@ -36,6 +36,14 @@ type groupCluster struct {
 func groupAddress(index int) string { return fmt.Sprint("192.0.2.", 100+index) }
 
 func newGroupCluster(t lab.TB, count int, choice options) groupCluster {
+	c := makeGroupCluster(t, count, "failback = \"4s\"\n", choice)
+	c.Boot(t, c.Members()...)
+
+	return c
+}
+
+// makeGroupCluster leaves the nodes off.
+func makeGroupCluster(t lab.TB, count int, mastership string, choice options) groupCluster {
 	c := groupCluster{t: t, groups: []string{"default"}}
 	var tables strings.Builder
 	for i := range count {
@@ -46,7 +54,7 @@ func newGroupCluster(t lab.TB, count int, choice options) groupCluster {
 		fmt.Fprintf(&tables, "[[service]]\nunit = \"idle@%[1]s\"\ngroup = %[1]q\n[[address]]\nip = \"%s/24\"\ngroup = %[1]q\n", c.groups[i], groupAddress(i))
 	}
 	fmt.Fprintf(&tables, "[limits]\narp_rate = %d\n", choice.arpRate)
-	config := lab.ClusterConfig{Size: cmp.Or(choice.nodes, 3), Mastership: "flap_limit = 0\nfailback = \"4s\"\n", More: tables.String()}
+	config := lab.ClusterConfig{Size: cmp.Or(choice.nodes, 3), Mastership: "flap_limit = 0\n" + mastership, More: tables.String()}
 	if config.Size == 2 {
 		config.Mastership += "two_node = \"available\"\n"
 	}
@@ -55,7 +63,6 @@ func newGroupCluster(t lab.TB, count int, choice options) groupCluster {
 	for _, node := range c.Members() {
 		node.WriteFile(t, "/etc/systemd/system/idle@.service", "[Service]\nExecStart=/bin/sleep infinity\nStandardOutput=truncate:/lab/%i.started\n")
 	}
-	c.Boot(t, c.Members()...)
 
 	return c
 }

@@ -50,6 +50,10 @@ func main() {
 		err = runBare(ctx, os.Args[2])
 	case len(os.Args) > 1 && os.Args[1] == "answer":
 		err = runAnswer(ctx)
+	case len(os.Args) > 2 && os.Args[1] == "connections":
+		err = holdConnections(ctx, os.Args[2])
+	case len(os.Args) > 3 && os.Args[1] == "register":
+		err = registerMany(ctx, os.Args[2], os.Args[3] == "catch-up")
 	case len(os.Args) > 2 && os.Args[1] == "members":
 		err = runMembers(ctx, os.Args[2:])
 	default:
@@ -65,7 +69,7 @@ type options struct {
 	suite, only           string
 	system, fault         string
 	nodes, trials         int
-	arpRate               int
+	arpRate, units        int
 	saturated, idleWindow time.Duration
 	lease                 time.Duration
 	all                   bool
@@ -87,6 +91,7 @@ func parseOptions() options {
 	flag.DurationVar(&choice.idleWindow, "idle", 30*time.Second, "clusters: how long agents are watched at idle")
 	flag.DurationVar(&choice.lease, "lease", 8*time.Second, "drbd: the lease of cssc; Corosync needs 8 s for token and consensus")
 	flag.IntVar(&choice.arpRate, "arp-rate", 12, "groups: limits.arp_rate")
+	flag.IntVar(&choice.units, "units", 20_000, "foreign: the units that come and go on each node")
 	flag.Parse()
 
 	return choice

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"strconv"
 	"strings"
@@ -57,6 +58,7 @@ func measureCrowded(ctx context.Context, isReleased bool, choice options) (resul
 	defer host.finish(&err)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	result = [3]float64{math.Inf(1), math.Inf(1), math.Inf(1)} // groups that do not settle miss every goal
 	c := makeGroupCluster(host, crowdedGroups, "", choice)
 	for _, node := range c.Members() {
 		if isReleased {
@@ -67,11 +69,17 @@ func measureCrowded(ctx context.Context, isReleased bool, choice options) (resul
 	begin := time.Now()
 	c.Boot(host, c.Members()...)
 	before, settled := c.awaitTerms(ctx)
+	if before == nil {
+		return result, nil
+	}
 	result[0] = settled.Sub(begin).Seconds()
 	begin = time.Now()
 	c.Members()[0].PowerCut(host)
 	after, settled := c.awaitTerms(ctx)
-	result[1] = settled.Sub(begin).Seconds()
+	if after == nil {
+		return result, nil
+	}
+	result[1], result[2] = settled.Sub(begin).Seconds(), 0
 	for group, term := range before {
 		result[2] = max(result[2], float64(after[group]-term))
 	}
@@ -81,6 +89,7 @@ func measureCrowded(ctx context.Context, isReleased bool, choice options) (resul
 }
 
 // awaitTerms returns the terms once each group has kept its address in one of them for ten seconds, and when that began.
+// It returns no terms if that does not happen.
 func (c groupCluster) awaitTerms(ctx context.Context) (terms map[string]int, since time.Time) {
 	for begin := time.Now(); time.Since(begin) < crowdedLimit && async.Sleep(ctx, time.Second); {
 		now := map[string]int{}
@@ -97,14 +106,12 @@ func (c groupCluster) awaitTerms(ctx context.Context) (terms map[string]int, sin
 		if len(now) != len(c.groups) || !maps.Equal(now, terms) {
 			terms, since = now, time.Now()
 		} else if time.Since(since) >= 10*time.Second {
-			break
+			return terms, since
 		}
 	}
-	if len(terms) != len(c.groups) {
-		c.t.Logf("only these groups serve: %v", terms)
-	}
+	c.t.Logf("the groups have not settled in %v; these serve: %v", crowdedLimit, terms)
 
-	return terms, since
+	return nil, since
 }
 
 // limitAgent lets the agent of a node run for 1 ms in 10. systemd in a container can do that only with version 2 of the CPU controller.

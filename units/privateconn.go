@@ -126,7 +126,7 @@ func (p *PrivateConn) dial(ctx context.Context, address string) (*dbus.Conn, err
 	if err != nil {
 		return nil, err
 	}
-	resting := &restingSocket{ReadWriteCloser: socket}
+	resting := &restingSocket{ReadWriteCloser: socket, wrote: make(chan struct{})}
 	stream := &busconn.Stream{WriteCloser: resting, In: bufio.NewReaderSize(resting, signalBuffer), Next: nextUsedMessage}
 	conn, err := dbus.NewConn(stream, dbus.WithSignalHandler(p), p.countReceived())
 	if err != nil {

@@ -51,10 +51,11 @@ const (
 	replyTime = time.Second
 )
 
-// restingSocket pauses after each read that has emptied it, unless a reply may be on its way.
+// restingSocket pauses after each read that has emptied it, unless a reply may be on its way. A request ends the pause.
 type restingSocket struct {
 	io.ReadWriteCloser
 
+	wrote   chan struct{}
 	wroteAt atomic.Uint64
 	isEmpty bool
 }
@@ -62,6 +63,10 @@ type restingSocket struct {
 // Write implements io.Writer.
 func (s *restingSocket) Write(data []byte) (int, error) {
 	s.wroteAt.Store(uint64(monotonicNow()))
+	select {
+	case s.wrote <- struct{}{}:
+	default:
+	}
 
 	return s.ReadWriteCloser.Write(data)
 }
@@ -69,7 +74,10 @@ func (s *restingSocket) Write(data []byte) (int, error) {
 // Read implements io.Reader.
 func (s *restingSocket) Read(into []byte) (int, error) {
 	if wroteAt := monotonic(s.wroteAt.Load()); s.isEmpty && monotonicNow().since(wroteAt) > replyTime {
-		time.Sleep(signalDelay)
+		select {
+		case <-s.wrote:
+		case <-time.After(signalDelay):
+		}
 	}
 	count, err := s.ReadWriteCloser.Read(into)
 	s.isEmpty = count < len(into)

@@ -59,3 +59,22 @@ func TestOnlySignalsWaitToBeRead(t *testing.T) {
 		read("after a request", 0)
 	})
 }
+
+func TestRequestEndsThePause(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := &restingSocket{ReadWriteCloser: discardingSocket{}, wrote: make(chan struct{}), isEmpty: true}
+		begin := time.Now()
+		time.AfterFunc(time.Millisecond, func() { _, _ = s.Write(nil) })
+		if _, _ = s.Read(nil); time.Since(begin) != time.Millisecond {
+			t.Errorf("the reply has waited for %v", time.Since(begin))
+		}
+	})
+}
+
+// discardingSocket has no state, so that a read and a write may overlap.
+type discardingSocket struct{ io.Closer }
+
+func (discardingSocket) Read([]byte) (int, error) { return 0, io.EOF }
+
+func (discardingSocket) Write(data []byte) (int, error) { return len(data), nil }

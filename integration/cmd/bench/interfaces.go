@@ -33,8 +33,8 @@ func interfaceCases() []interfaceCase {
 	const python = "python3 -c 'import cssc, sys\nwith cssc.Client() as c:\n"
 
 	return []interfaceCase{
-		{"apply --dry-run", "cssc apply /root/next.toml --dry-run", true},
-		{"apply", "cssc apply /root/next.toml --yes", true},
+		{"apply --dry-run", "cssc apply /run/next.toml --dry-run", true},
+		{"apply", "cssc apply /run/next.toml --yes", true},
 		{name: "status", script: "cssc status"},
 		{name: "status --json", script: "cssc status --json"},
 		{name: "explain", script: "cssc explain"},
@@ -111,7 +111,7 @@ func measureInterfaces(ctx context.Context, size workload) (times map[string]tim
 		lab.Eventually(host, readyTimeout, "a sound cluster", func() error { return runScript(ctx, master, "cssc status --check", size) })
 	}
 	settle()
-	master.WriteFile(host, "/root/next.toml", master.Run(host, "cssc", "config", "show")+"\n"+size.tables())
+	master.WriteFile(host, "/run/next.toml", master.Run(host, "cssc", "config", "show")+"\n"+size.tables())
 	times = map[string]time.Duration{}
 	for _, one := range interfaceCases() {
 		medians, err := inTurn(map[bool]int{true: 1, false: 3}[one.isChange], func() (time.Duration, error) {

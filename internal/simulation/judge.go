@@ -352,9 +352,14 @@ func (j *judge) followTrouble(m *machine) {
 	}
 }
 
-// lacksServiceOfAllNodes reports a fault of every group, although only the default group has the unit.
+// lacksServiceOfAllNodes reports a fault of every group, although only the default group has the unit. The unit is out of order, or waits
+// for the level of an adapter that does not run.
 func (h *hardware) lacksServiceOfAllNodes() bool {
-	s := h.views[0].system
+	m := h.views[0]
 
-	return s != nil && slices.ContainsFunc(s.systemd.units, func(u *unit) bool { return u.isOutOfOrder() && s.systemd.isOf("init", u.name) })
+	return m.system != nil && slices.ContainsFunc(m.system.systemd.units, func(u *unit) bool {
+		awaitsAdapter := m.lacksAdapter() && !u.isRunning()
+
+		return (u.isOutOfOrder() || awaitsAdapter) && m.system.systemd.isOf("init", u.name)
+	})
 }

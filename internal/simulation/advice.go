@@ -32,6 +32,9 @@ var commandPattern = regexp.MustCompile(`(?:(on n\d|there|with the best copy of 
 // disposablePattern finds the command that ends the hold of a service with local files.
 var disposablePattern = regexp.MustCompile(`cssc service add (\w+) --data disposable`)
 
+// restartPattern finds the command that restarts a service.
+var restartPattern = regexp.MustCompile(`cssc service restart (\w+)`)
+
 var nodePattern = regexp.MustCompile(`\bn\d\b`)
 
 // advice is a command that cssc has named.
@@ -155,14 +158,18 @@ func (s *session) readStatus(m *machine) (list []advice) {
 	all := [][]advice{list, explained, s.readDoctor(m, status)}
 	first := int(s.world.judge.lastFault/time.Second) % len(all)
 
-	return slices.Concat(append(slices.Concat(all[first:], all[:first]), s.readInterruptions(m, status))...)
+	return slices.Concat(append(slices.Concat(all[first:], all[:first]), s.readDecisions(m, status))...)
 }
 
-// readInterruptions returns the switchover that the status shows beside a failover which waits for the end of a stop.
-func (s *session) readInterruptions(m *machine, status *levels.Status) (list []advice) {
+// readDecisions returns the commands that the status shows beside the waits which only an operator ends: for the end of a stop, and for a
+// check that has never passed.
+func (s *session) readDecisions(m *machine, status *levels.Status) (list []advice) {
 	for _, d := range status.Decisions {
 		if d.Rule == "interrupted" && d.Action == levels.RecoveryMove {
 			list = append(list, s.adviceIn(d.Advice, m)...)
+		}
+		if match := restartPattern.FindStringSubmatch(d.Advice); match != nil && d.Rule == "weak check" {
+			list = append(list, advice{machine: m, step: history.Step{Kind: "service-restart", Words: []string{"unit=" + match[1]}}})
 		}
 	}
 

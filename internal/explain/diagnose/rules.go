@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
@@ -38,7 +39,7 @@ func ruleTexts() []ruleText { return append(moveTexts(), restartTexts()...) }
 func moveTexts() []ruleText {
 	return []ruleText{
 		{"report only", "on_member_failure says that this fault is only reported", byHand},
-		{"weak check", "a check that is minor or has never passed says little about the service", always(advice.ReviewCheck)},
+		{"weak check", "a check that is minor or has never passed says little about the service", reviewOrRestart},
 		{"new service", "the service has never run on any node, so another node would probably fail too", restartByHand},
 		{"shared", "it fails or has failed on another node too, so the cause may be elsewhere, and some clients may be served", sharedStep},
 		{"kept stop", "somebody has stopped a service of the master, and the next master would start it", always(advice.EndStop)},
@@ -116,6 +117,11 @@ func restartByHand(d *levels.Decision, node levels.NodeID) string {
 	default:
 		return "to start it now: " + serviceunit.StartCommand(d.Unit)
 	}
+}
+
+// reviewOrRestart covers both causes, because only an operator can tell a wrong check from a broken service.
+func reviewOrRestart(d *levels.Decision, node levels.NodeID) string {
+	return cmp.Or(restartByHand(d, node), advice.ReviewCheck)
 }
 
 func sharedStep(d *levels.Decision, node levels.NodeID) string {

@@ -213,6 +213,7 @@ type testDisk struct {
 	isReadOnly, isFrozen  atomic.Bool
 	isRunFull, hasReserve atomic.Bool
 	isStateFull           atomic.Bool
+	isOutOfFiles          atomic.Bool
 }
 
 func (d *testDisk) SetReserve(isHeld bool) { d.hasReserve.Store(isHeld) }
@@ -227,6 +228,9 @@ func (d *testDisk) write(syncs int64, save func() error) error {
 	}
 	if d.isReadOnly.Load() {
 		return &fs.PathError{Op: "open", Path: "/var/lib/cssc", Err: syscall.EROFS}
+	}
+	if d.isOutOfFiles.Load() {
+		return &fs.PathError{Op: "open", Path: "/var/lib/cssc", Err: syscall.EMFILE}
 	}
 	time.Sleep(time.Duration(syncs * d.syncTime.Load()))
 
@@ -403,6 +407,28 @@ func TestVoterThatCannotSaveIsReported(t *testing.T) {
 			c.waitNoDiagnosis()
 		})
 	}
+}
+
+// TestAgentOutOfFilesRestarts ends the master's agent, whose successor has the same role. After any other error of the disk it continues,
+// as in TestVoterThatCannotSaveIsReported.
+func TestAgentOutOfFilesRestarts(t *testing.T) {
+	runDiskTest(t, func(c *cluster, disks map[levels.NodeID]*testDisk) {
+		disks["n1"].isOutOfFiles.Store(true)
+		select {
+		case err := <-c.lives["n1"].result:
+			if err != nil {
+				c.t.Fatal(err)
+			}
+		case <-time.After(2 * disk.ProbeInterval):
+			c.t.Fatal("the agent has not ended")
+		}
+		disks["n1"].isOutOfFiles.Store(false)
+		c.lives["n1"] = c.nodes["n1"].startAgent()
+		c.requireSingleMaster(5 * testLease)
+		if term := c.waitRole("n1", levels.RoleMaster).Term; term != 1 {
+			c.t.Errorf("term %d, want 1", term)
+		}
+	})
 }
 
 // TestNoMasterNamesTheDisk loses the master while another voter cannot save. The election succeeds when the disk works again.

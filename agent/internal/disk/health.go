@@ -135,6 +135,9 @@ func (h *health) isSlow() bool { return h.saveLimit != 0 && h.slowTests >= minSl
 // CanSaveVote reports whether the last save and the last probe have succeeded.
 func (d *State) CanSaveVote() bool { return d.health.failure() == nil }
 
+// IsOutOfFiles reports whether the last save or probe has failed because this process can open no more files.
+func (d *State) IsOutOfFiles() bool { return errors.Is(d.health.failure(), syscall.EMFILE) }
+
 // VoteProblem tells the other nodes that this one cannot save a vote, or is too slow to. It is zero without a problem.
 func (d *State) VoteProblem() levels.Problem {
 	h := &d.health

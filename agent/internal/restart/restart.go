@@ -24,7 +24,7 @@ type Restart struct {
 	// hasLeft reports that the node has left the gossip, and is done with that.
 	hasLeft func() bool
 
-	// at is the time at which the agent restarts itself to load its configuration; 0 = not planned.
+	// at is the time at which the agent restarts itself; 0 = not planned.
 	at levels.Instant
 	// requested reports that the stop has begun, granted that the agent may end.
 	requested, granted bool
@@ -60,7 +60,7 @@ func (r *Restart) IsGranted() bool {
 	return r.requested && r.granted && r.awaits == awaitsNothing && !r.role.IsExitPending()
 }
 
-// IsForReload reports whether the agent restarts to load its configuration.
+// IsForReload reports whether the agent restarts by itself, as to load its configuration.
 func (r *Restart) IsForReload() bool { return r.at != 0 }
 
 // Deadline is the time of the next Follow.
@@ -68,6 +68,9 @@ func (r *Restart) Deadline() levels.Instant { return min(r.endDeadline(), r.plan
 
 // Follow begins a planned restart, and ends the wait for the voters in time.
 func (r *Restart) Follow(now levels.Instant) {
+	if r.Disk.IsOutOfFiles() && !r.IsPlanned() { // it could neither start a unit nor hand over, and a new process has none open
+		r.Plan("because it can open no more files")
+	}
 	r.followWait(now)
 	r.beginPlanned(now)
 	if now >= r.endDeadline() {
@@ -125,8 +128,9 @@ func (r *Restart) ExtendLease() {
 }
 
 // Plan schedules a restart of the agent. Its role and services stay.
-func (r *Restart) Plan() {
+func (r *Restart) Plan(why string) {
 	if r.at == 0 {
+		r.Journal.Log(journal.Election, "topic", "restart", "text", "the agent restarts "+why+"; services and roles stay")
 		r.at = r.Clock().Add(restartDelay)
 	}
 }
@@ -140,7 +144,6 @@ func (r *Restart) plannedDeadline() levels.Instant {
 
 func (r *Restart) beginPlanned(now levels.Instant) {
 	if now >= r.plannedDeadline() {
-		r.Journal.Log(journal.Election, "topic", "restart", "text", "the agent restarts to take up its configuration; services and roles stay")
 		r.RequestGrant()
 	}
 }

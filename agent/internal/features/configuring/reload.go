@@ -112,7 +112,7 @@ func (f *Feature) reload(ctx context.Context) (restarts bool, err error) {
 		return false, err
 	}
 	if newKeys || configchange.NeedsRestart(now, &next) {
-		return true, f.Tasks.Do(ctx, func() { f.Restart.Plan() })
+		return true, f.Tasks.Do(ctx, func() { f.Restart.Plan("to take up its configuration") })
 	}
 	_, err = f.Ask(ctx, f.Change(&next))
 

@@ -25,8 +25,7 @@ cssc-address.service
 # DESCRIPTION
 
 Each virtual IP address with _ip_ in *cssc.toml*(5) has its own unit, such as cssc-address@192.0.2.100.service, which can be masked, ordered
-and given drop-ins like any other. /usr/share/doc/cssc/docs/addresses.md describes what clients see, and *cssc-safety*(7) how an address
-ends with the lease.
+and given drop-ins like any other. The guide is /usr/share/doc/cssc/docs/addresses.md.
 
 ## Lists
 
@@ -34,8 +33,9 @@ All _ips_ of one role and level share a unit, such as cssc-addresses@master.serv
 cssc-addresses@vice-fallback.service. It starts when all its addresses are there, and fails with the first one that fails, which it names.
 Drop-ins of cssc-address@.service do not apply to it, and it cannot have a process of its own.
 
-The agent reloads the unit when its list changes. An address that cannot be added then does not fail the unit: *cssc status* shows it as
-failed, and the program tries again after 10 s. An address that changes only its unit stays on the interface.
+A change of the list reloads the unit, and does not disturb the other addresses. An address that cannot be added then does not fail the
+unit: *cssc status* shows it as failed, and the program tries again after 10 s. An address that changes only its unit stays on the
+interface.
 
 ## The lease
 
@@ -50,8 +50,8 @@ renewed every 4 s.
 
 ## The address of the vice
 
-Two nodes may briefly both be vice after a network cut, so the vice's address has its own lease. That lease is as long as the master's, but
-at least 2 s. The master grants it, so no node has the address while there is no master.
+Two nodes may briefly both be vice after a network cut, so the vice's address has its own lease, as long as the master's, but at least 2 s.
+The master grants it, so no node has the address while there is no master.
 
 The start of a vice's address waits up to 10 s for the vice's lease, except with _fallback_. After that, the address is added as soon as the
 lease is granted.
@@ -88,8 +88,8 @@ then reach only the node itself.
 ## Conflicts and announcements
 
 Before it adds the address, the program asks by ARP or neighbor discovery whether another machine uses it. If one still answers after 3 s,
-the unit fails. The program then keeps announcing the address (gratuitous ARP) and testing for a conflict, in which the address stays.
-*cssc status* and the journal name the other machine.
+the unit fails. Once the address is added, the program announces it (gratuitous ARP) every 2 s, and keeps testing for a conflict, in which
+the address stays. *cssc status* and the journal name the other machine.
 
 An entry that another program has set on this node is a conflict too. The exception is one without a network on lo, for IPv4 only with
 arp_ignore 1 or 2.
@@ -102,12 +102,9 @@ detected. The address is then added after 2 s, when it has expired on the previo
 The master tests for a conflict before a switchover too. While another machine answers, the next master could not add the address. So the
 master keeps its role, unless clients cannot reach it.
 
-Announcements are repeated every 2 s.
-
-Tests and announcements stay within _limits.arp_rate_, because a switch may disable a port that sends more. The kernel's own packets are not
-counted. The default is enough for a switchover to move five addresses at once, and the next five a second later. After a power cut the
-network check has sent more, so fewer may move at once. Further addresses are added after 2 s without a test
-for conflicts, and about ten are announced each second.
+Tests and announcements stay within _limits.arp_rate_, which does not count the kernel's own packets. The default is enough for a switchover
+to move five addresses at once, and the next five a second later. After a power cut the network check has sent more, so fewer may move at
+once. Further addresses are added after 2 s without a test for conflicts, and about ten are announced each second.
 
 ## Prefix and source
 
@@ -167,11 +164,10 @@ A full copy of the unit file stays as it is.
 
 # OPTIONS
 
-Without *--serve*, *--start*, *--reload*, *--stop* or *--probe*, the program keeps one address itself until SIGTERM.
+Without an action such as *--start*, the program keeps one address itself until SIGTERM.
 
 *--arp-rate* _NUMBER_
-	The packets per second on the interface, for all addresses together, or 0 for no limit. Default: _arp_rate_ in a unit, otherwise that key's
-	default.
+	As _arp_rate_ in *cssc.toml*(5), or 0 for no limit.
 
 *--force*
 	Add the address after 2 s even if another machine answers for it, as some networks do for one that is gone. The lease still keeps the

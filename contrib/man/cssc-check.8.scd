@@ -20,19 +20,17 @@ cssc-check.service runs each _[[check]]_ of *cssc.toml*(5), watches the interfac
 which starts it while the node has checks. If it exits or sends nothing for 4 seconds, the checks are _unknown_ and the node reports
 _checker-failed_. That causes no failover, because it says nothing about the services. systemd kills the checker after 9 seconds.
 
-A service is dormant if it has itself ended its start, by _Type=forking_ or _notify_, and neither the clock nor another machine can wake it:
-all its threads wait for a signal or in *epoll_wait*(2) without a time limit, and it has no timer and no network socket. It then gets only
-the short default of *start_period*. Any other unit may be waiting for another machine, and keeps the long one.
+A service is dormant, and gets only the short default of *start_period*, if it cannot be warming up: it has ended its start by
+_Type=forking_ or _notify_, and waits without a time limit, a timer or a network socket. Any other unit may be waiting for another machine.
 
-On the master it also looks every 3 seconds for the files that the services of the master alone write, see _data_ in *cssc.toml*(5). So it
-also runs there without a check.
+On the master it also runs without a check, to observe the files of the services; see _data_ in *cssc.toml*(5).
 
 A command runs as its _user_ in /, with nice value 5, an empty standard input, and its own control group of at most 256 tasks. All of them
 are killed when the command exits, reaches its timeout, or has written 1 MiB. Without cgroup v2 or before Linux 5.14, only its process group
 is killed. Root can read the beginning of a failed command's output in /run/cssc/check-output/_NAME_.
 
-A command of the user nobody has the ambient capability CAP_NET_BROADCAST, as have hooks and alerts. Without that capability, the
-other processes of that user cannot read its variables or its memory.
+A command of the user nobody has the capability CAP_NET_BROADCAST, as have hooks and alerts, so that other processes of that user cannot
+read its variables or its memory.
 
 # SCRIPTS OF KEEPALIVED
 

@@ -12,9 +12,8 @@ cssc-generator - create the targets of the levels
 
 # DESCRIPTION
 
-systemd runs the generator at boot and at every *systemctl daemon-reload*. It reads the unit files and the configuration
-that *cssc-agent*(8) has loaded, or before the agent's first start /etc/cssc. It writes the targets of *cssc-units*(7), adds services,
-addresses and resources to them, and keeps a unit of a role from starting on other nodes or outside its level.
+systemd runs the generator at boot and at every *systemctl daemon-reload*. It reads the unit files and the configuration that
+*cssc-agent*(8) has loaded, or before the agent's first start /etc/cssc. It writes the targets and drop-ins of *cssc-units*(7).
 
 An invalid configuration does not block the boot: the generator reports it and creates the default levels. The agent does not start then,
 nor do the services whose entries can still be read.

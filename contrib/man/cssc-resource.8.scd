@@ -42,8 +42,7 @@ be executed, the resource keeps running, and *cssc status* on that node shows wh
 - If the agent rejects the probe or cannot be executed, the node reports that, and the previous result counts.
 - If a probe takes over 5 s, the previous result counts too, so that a slow node does not hold up a takeover.
 
-With _stray = "report"_, the node leaves the resource running. A start on another node still waits, because the resource would run twice. To
-end the wait, run *systemctl start cssc-evict@*_NAME_ on the node that runs the resource.
+With _stray = "report"_, a start on another node waits until you run *systemctl start cssc-evict@*_NAME_ on the node that runs the resource.
 
 ## Resources of all nodes
 
@@ -130,9 +129,8 @@ systemd calls these.
 	Copy a daemon's output to the journal, without secrets.
 
 *validate*, *disks*, *fence*
-	For *cssc-agent*(8), in transient units: run validate-all of resources, look for shared disks, or run a fence agent.
-	The format of the input is internal. The journal
-	of cssc-fence-\*.service has the fence agent's output, without secrets.
+	For *cssc-agent*(8), in transient units: run validate-all of resources, look for shared disks, or run a fence agent. Their input is
+	internal. The journal of cssc-fence-\*.service has the fence agent's output, without secrets.
 
 # OPTIONS
 

@@ -21,8 +21,7 @@ the traffic.
 # COMMANDS
 
 *serve*
-	Adds the routes and rules. Once a second, it adds those again that have gone, and follows a new configuration. *cssc status* names an
-	entry that the kernel refuses for 3 seconds after the start, or later. That moves no role, and the other entries stay.
+	Adds the routes and rules. Once a second, it adds those again that have gone, and follows a new configuration.
 
 *flush*
 	Deletes all routes and rules of the protocol. systemd runs it whenever the service has ended.
@@ -50,8 +49,8 @@ the traffic.
 
 # DIAGNOSTICS
 
-*cssc status* on every node shows an entry that cannot be added as the problem _unit-warning_, with the reason. *cssc log* has its beginning
-and its end.
+An entry that the kernel still refuses 3 seconds after the start is the problem _unit-warning_ on every node. That moves no role, and the
+other entries stay.
 
 # EXAMPLES
 

@@ -19,7 +19,7 @@ There are three ways to arrange that:
 	The same for a unit whose file you should not edit. It removes or masks the unit's other links, and disables D-Bus activation;
 	*cssc detach* restores that. *systemctl disable* and *systemctl reenable* remove the unit from its level, which *cssc verify* reports.
 
-Units of every type are supported. Type=notify and Type=oneshot report when they are done; Type=simple counts as done at once.
+Type=notify and Type=oneshot report when they are done; Type=simple counts as done at once.
 
 # TARGETS
 
@@ -50,8 +50,8 @@ The master and the vice of such a group run only its _[[service]]_ entries and t
 targets is masked, because another node could have enabled that unit for another group. The unit gets the drop-in _zz-cssc-unlisted.conf_, whose
 condition never holds.
 
-Nothing orders the levels of two groups, except that a node stops its groups before the level 0 of its own _disqualify_ ends. A unit must not
-depend on a unit of another group.
+Nothing orders the levels of two groups, except that a node stops its groups before the level 0 of its own _disqualify_ ends. A unit must
+not depend on a unit of another group.
 
 # ORDER
 
@@ -64,8 +64,9 @@ stops at its mirror level, after the callbacks and units of that shut level.
 In shut and demote, a unit with a later callback stops after that callback instead, unless it would then outlive a unit of a lower level.
 A callback that this rule cannot reach is a problem of the status. When systemd stops the units without the agent, the rule does not apply.
 
-A service that a socket, a timer or a path of a level has started stops together with that unit, connections of a socket with Accept=yes
-included. If it belongs to a level itself, it stops with its own level.
+A change of the configuration stops services before it starts others, which may use the same port or files. It also waits for a process that
+hangs in the kernel, until systemd gives up on it. With a new role, a unit starts only after the reachable nodes that lose it have stopped
+it.
 
 # SEQUENCES
 
@@ -75,8 +76,7 @@ shutdown runs both where they apply, and then _shut_.
 A node is _joining_ until it knows a master, _initializing_ during init, and then _up_. A node that is up but knows no master is _headless_.
 Its services keep running, but nothing new starts.
 
-The new master's promote begins after the old master's demote has ended, or after the lease of an unreachable master has expired. The vice
-has no lease, so there may briefly be two vices after a network cut.
+The vice has no lease, so there may briefly be two vices after a network cut.
 
 ## The stages of a level
 
@@ -103,23 +103,6 @@ this list, and otherwise waits for it.
 A run is also canceled when it would start the units of the wrong role. Losing the role cancels promote, as does the election of a promoting
 vice as master. Gaining or losing a role cancels init, which then starts over. A canceled run stops the units that were starting and closes
 its open invocations, before the next run begins.
-
-## Callbacks
-
-A callback that is registered while its level runs is invoked at once. A late answer still counts while the run is held for it.
-
-The agent remembers the callbacks of a system service, and their levels wait for them, see *org.cssc.Agent1*(5). A forced shutdown waits at
-most 10 s. If the unit is active again and does not register within *registration_timeout*, a service of the cluster with a callback for its
-role is unhealthy, and holds up no demote. Any other service is forgotten then. So is one whose unit runs on without a restart for 1 s after
-it has closed its connection.
-
-A program does not count as a system service in a scope or a user's manager, or in the unit of sshd, getty, cron or atd.
-
-While the master's promote is held, the higher levels of _reconnect_ wait without a time limit. For _node-change_, a node that has rebooted
-unnoticed is _lost_, and a change of address gives _left_ and _joined_. The return of a node that never noticed its own absence is reported
-up to 30 s late.
-
-With *on_failure = "continue"* for its component or level, a program is optional, so its _ReportHealth_ is only shown in the status.
 
 # A RUN THAT FAILS
 
@@ -162,8 +145,8 @@ its init or its promote to master is held or retried, and after an aborted init.
 has been missing for 5 s. A master that is up needs that component only at its next promote.
 
 Such a node is elected only if there is no healthier candidate. As master, it hands over to a healthier node after 5 s, or after 2 s for a
-missing component, even if that node is still in its init. A fault that shows only on a master gets one failover attempt on each node. With
-_hold_, the role then stays for *flap_window*; see *cssc-recovery*(7).
+missing component, even if that node is still in its init. With _hold_, the role stays for *flap_window* after one attempt on each node; see
+*cssc-recovery*(7).
 
 # WHAT COUNTS AS DONE
 
@@ -221,7 +204,7 @@ systemd does not restart it, whether systemd marks it as failed or its main proc
 - a service that states no *Type=* exits with status 0 within the time limit of its level, and is no server; see *SERVERS*
 
 Give a script *Type=oneshot*, so that its level waits for it. Give a daemon any other type, even *Type=simple*, so that every exit counts as
-a failure. A failure is reported at once, or at the end of a run in progress; *on_member_failure* in *cssc.toml*(5) says what follows.
+a failure. A failure during a run is reported at its end.
 
 A unit does not count as running while systemd restarts it. It is in a _restart loop_ when it has exited three times without being active
 for a minute in between, whatever *RestartSec=* and the start limit say. A client may exit whenever it loses its server, so the count
@@ -232,12 +215,12 @@ begins anew with each master, and when another service is primary again after a 
 
 # SERVERS
 
-A service is a _server_ once its processes have listened on a TCP port for 10 s since its start. The agent looks at the sockets each second.
+A service is a _server_ once its processes have listened on a TCP port for 10 s since its start.
 
-A server has failed, although its unit is active, if it has lost all its ports for three looks and has no process left. If systemd knows no
-main process, it has also failed when a process whose parent is systemd has ended with the last port, and no new one has replaced it. The
-agent then restarts the unit, or fails over. If any other process of such a unit has ended with the last port, the status only reports
-_unit-unanswered_. A port is not lost if a process of root or of the same user has it, as after a start outside the unit.
+A server has failed, although its unit is active, if it has lost all its ports for about 3 s and has no process left. If systemd knows no
+main process, it has also failed when a process whose parent is systemd has ended with the last port, and no new one has replaced it. If any
+other process of such a unit has ended with the last port, the status only reports _unit-unanswered_. A port is not lost if a process of
+root or of the same user has it, as after a start outside the unit.
 
 With *RemainAfterExit=yes*, a server has finished if its main process exits with status 0. systemd does not tell the status of any other
 process. So run a job that listens as the main process, or with *Type=forking*, and not in the background of a oneshot service.
@@ -253,6 +236,26 @@ does not apply to a unit with an HTTP or command check.
 
 The agent does not see the port of a socket unit, of another network namespace, or of a process outside the unit, such as a container of
 Docker. It needs Linux 5.8 and the unified control group hierarchy.
+
+# KINDS OF UNITS
+
+Timer, path, socket
+	The service that it starts has the same role and stops with it, unless that belongs to a level itself. That includes the connections of a
+	socket with Accept=yes. The master's status shows a failed run. Add a service together with its enabled socket or timer; on other nodes
+	the socket would fail at the first connection. To start or restart a socket, cssc restarts its running service.
+
+Timer with *Persistent=true*
+	The next master catches up on a run only if no node has begun it. The job may still be repeated if its master ran cssc 0.7, or lost its
+	role within about a second of its start. A job that must never run twice should record its success in a checkpoint.
+
+Mount
+	It needs a unit file, not a line in /etc/fstab.
+
+Instance of a template, alias
+	Other instances are not affected. A check needs the unit's own name, not an alias.
+
+Init script
+	systemd usually misses its exit, so it needs a check unless it listens on a TCP port.
 
 # SUBUNITS
 
@@ -304,17 +307,15 @@ keeps its role, but cannot switch over. Units of the vice delay no other node.
 
 # UNITS OF A ROLE
 
-A unit of the master's or the vice's targets starts only on a node with that role. systemd skips every other start, whoever requests
-it: *systemctl start* succeeds, and the journal reports an unmet condition on /run/cssc/role/master or /run/cssc/role/vice. On the node with
-the role, *systemctl restart* works as usual, until a *demote* begins to stop the units of the master. From then on, the condition on
-/run/cssc/demoting skips their starts, because they would outlast the role.
+A unit of the master's or the vice's targets starts only on a node with that role. systemd skips every other start, whoever requests it:
+*systemctl start* succeeds, and the journal reports an unmet condition on /run/cssc/role/master or /run/cssc/role/vice. Once a _demote_
+begins to stop the master's units, the condition on /run/cssc/demoting skips their starts there too, because they would outlast the role.
 
 The same applies to subunits, and to what a socket, timer or path of the role starts. A unit that both roles want may run in both,
 and a unit that another level also wants may run on every node.
 
-A unit that needs such a service starts without it if it has only *Requires=* or *Wants=*. Use *BindsTo=* together with
-*After=*, or add that unit to the role as well. Add a socket together with its service: on other nodes it would fail
-at the first connection.
+A unit that needs such a service starts without it if it has only *Requires=* or *Wants=*. Use *BindsTo=* together with *After=*, or add
+that unit to the role as well.
 
 To start a service deliberately without the role, for example for a repair, first make sure that it runs on no
 other node. Then mask its condition until the next reboot:
@@ -328,8 +329,8 @@ The agent reports the service, but lets it run as long as the condition is maske
 link, and run *systemctl daemon-reload* again. Until then, *cssc verify* reports the unit as _masked_.
 
 In a cluster of several nodes, the agent also writes /etc/systemd/system/_UNIT_.d/zz-cssc-member.conf for each such unit, and removes it
-when the unit no longer has a role. It keeps the unit from starting while /etc/cssc/cssc.toml exists and *cssc-generator*(8) has not run,
-as after the removal of the package. Otherwise it has no effect.
+when the unit no longer has a role. It keeps the unit from starting while /etc/cssc/cssc.toml exists and *cssc-generator*(8) has not run, as
+after the removal of the package.
 
 After *cssc service stop*, systemd skips every start of the unit, and of the units that only it starts. The journal names an unmet condition
 on /run/cssc/cssc-service-start.
@@ -337,8 +338,7 @@ on /run/cssc/cssc-service-start.
 # ROLE AND MASTER IN THE ENVIRONMENT
 
 The agent keeps /run/cssc/role.env up to date, for *EnvironmentFile=* and for shell scripts, neither of which expands anything in its
-values. Every user can read it. Each value is in double quotes, as in _CSSC_ROLE="master"_. A program that parses the file itself must remove
-them.
+values. Every user can read it. Each value is in double quotes, as in _CSSC_ROLE="master"_.
 
 A service of a _[[group]]_ that names this file in *EnvironmentFile=* gets the values of its group. A script that opens the file itself
 must read _/run/cssc/groups/$CSSC_GROUP/role.env_ there.
@@ -350,7 +350,7 @@ must read _/run/cssc/groups/$CSSC_GROUP/role.env_ there.
 |  CSSC_ROLE
 :  master, vice, spare, offline, none (not eligible), or unknown (not in the cluster)
 |  CSSC_TERM
-:  the newest term that the node knows; it increases with a change of master, see *The term* in *cssc-safety*(7)
+:  the newest term that the node knows; see *The term* in *cssc-safety*(7)
 |  CSSC_MASTER, CSSC_VICE
 :  the names of these nodes
 |  CSSC_MASTER_ADDRESS, CSSC_VICE_ADDRESS
@@ -367,14 +367,8 @@ in a boot, or if the agent cannot write it, which *cssc status* shows. *Environm
 # CONTAINERS, VIRTUAL MACHINES AND OTHER UNITS
 
 Containers, virtual machines and units of *systemd-run*(1) run outside the control group of the service that starts them, and may survive
-it. Start them in a slice that is a unit of the same role, at a lower level. Everything in it then ends with the role, and is stopped on a
-node without the role.
-
-```
-# /etc/systemd/system/shop.slice
-[Install]
-WantedBy=cssc-master-1.target
-```
+it. Start them in a slice of the same role and a lower level, as after *cssc service add shop.slice --level 1*. Everything in it then ends
+with the role, and is stopped on a node without the role.
 
 [[ *started by*
 :[ *option*
@@ -406,9 +400,8 @@ keepalived.service cannot start while it runs.
 Give a service that registers callbacks *After=dbus.service*, or the bus may stop at a shutdown before the service is called. Do not use
 BindsTo=, Requires= or PartOf= on cssc-agent.service: a restart of the agent would restart the unit.
 
-Do not let anything else start a unit of a level. *cssc verify* finds links, dependencies of other units, sockets, timers, paths,
-automounts, D-Bus activation and SYSTEMD_WANTS of udev, and names the command that removes each. A mount unit is also started by each unit
-that needs a path on it, as by RequiresMountsFor= or WorkingDirectory=.
+Do not let anything else start a unit of a level, such as a socket, a timer, udev or another unit. *cssc verify* finds those, and names the
+command that removes each. A mount unit is also started by each unit that needs a path on it, as by RequiresMountsFor= or WorkingDirectory=.
 
 To stop the units of a level, pause the cluster, and stop the units and not the level's target. A target that is
 stopped from outside is shown as a lost level; *cssc sync* starts it again. *systemctl isolate multi-user.target* stops all

@@ -87,8 +87,9 @@ All other settings apply to every group. A named group and its services, address
 Without the key, some entries belong to the node, so that their faults count in every group: a service or a resource with the role "all",
 its checks, and a check without *unit*, *keepalived* and *stand_in*. With *group* = "default" they count for that group alone.
 
-A cluster has at most 16 of these entries, and none beside _[[fence]]_, *watchdog* or *self_fence*. A unit, an address, a disk or the name of
-a check can be in only one group. A check may watch a unit of another group only if that runs on all nodes.
+A cluster has at most 16 of these entries, and none beside _[[fence]]_, *watchdog* or *self_fence*. All nodes must be reachable while you
+add or remove one. A unit, an address, a disk or the name of a check can be in only one group. A check may watch a unit of another group
+only if that runs on all nodes.
 
 *name*
 	Up to 32 lower-case letters, digits, underscores or hyphens, beginning with a letter. Required.
@@ -108,14 +109,13 @@ NAME is init, shut, promote, demote, disqualify or qualify.
 	called until their programs restart. Default: 10.
 
 *timeout*
-	The time limit of one participant of a level, unless a level or a component sets
-	another one. A service that makes progress can extend it: *cssc-units*(7). Default: "90s" for a callback; a unit has
-	the time that systemd gives it.
+	The time limit of one participant of a level. A service that makes progress can extend it: *cssc-units*(7). Default: "90s" for a callback;
+	a unit has the time that systemd gives it.
 
 *on_failure*
-	The effect of a failed participant on the run, unless a level or a component sets another one. While none is set, the
-	defaults below have three exceptions. A _[[service]]_ that fails in init is retried. A master keeps the services that work if no
-	other node would serve better. A demote kills a service that stops too slowly, and continues.
+	The effect of a failed participant on the run. While none is set, the defaults below have three exceptions. A _[[service]]_ that fails in
+	init is retried. A master keeps the services that work if no other node would serve better. A demote kills a service that stops too
+	slowly, and continues.
 
 	_hold_
 		The run stays at the level until *cssc sequence retry*, *skip* or *abort*, or until
@@ -154,28 +154,27 @@ Settings of one component: the name under which a service registers callbacks, o
 	registered; *registration_timeout* limits the wait.
 
 *timeout*
-	Overrides the timeout of the level and of the sequence.
+	Overrides that of the level and of the sequence.
 
 *on_failure*
-	Overrides the policy of the level and of the sequence.
+	Likewise.
 
 *unit*
 	The unit that is stopped after the component's last shut level. Default: the
 	unit from which the component registered.
 
 *restart_on_demote*
-	If true, this unit does not stay active when the master becomes vice, although both roles want it. It is stopped like
-	any unit of the master: its control group must be empty before the role is released. The next role starts it again. A
-	vice that is promoted keeps it running. Default: false.
+	If true, this unit does not stay active when the master becomes vice, although both roles want it. It is stopped like any unit of the
+	master, and the next role starts it again. A vice that is promoted keeps it running. Default: false.
 
 *group*
 	The _[[group]]_ in which it registers.
 
 # [[service]]
 
-An installed unit that the cluster runs, see *cssc-units*(7). Its links, such as the one in multi-user.target.wants, have no effect while it
-is listed. When a node loads a new or changed entry, the unit keeps running if the node has the role, and is stopped otherwise. *cssc apply*
-refuses a unit that is missing or masked on an eligible node. A node that lacks it later is unhealthy.
+An installed unit that the cluster runs, see *cssc-units*(7). When a node loads a new or changed entry, the unit keeps running if the node
+has the role, and is stopped otherwise. *cssc apply* refuses a unit that is missing or masked on an eligible node. A node that lacks it
+later is unhealthy.
 
 *unit*
 	The name of a unit of any type; ".service" may be omitted. A unit may have one entry for each role, and keeps running through a change
@@ -207,8 +206,7 @@ and a changed level with the next start or stop.
 	already be configured on any node. Required, unless *ips* is set.
 
 *ips*
-	A list of such addresses instead of *ip*, of any families and networks. The other keys apply to all of them. The lists of one role and
-	level may have 1000 addresses together.
+	A list of such addresses instead of *ip*, of any families and networks. The lists of one role and level may have 1000 addresses together.
 
 *interface*
 	The name of the interface. Default: the one that has another address in that network. Required if no interface has one, and for the
@@ -218,8 +216,7 @@ and a changed level with the next start or stop.
 	_master_ or _vice_. Default: _master_.
 
 *level*
-	The level, a number or "last", at which the address is added. Default: after all levels. Services of the role can still bind it, see
-	_addresses.md_.
+	The level, a number or "last", at which the address is added. Default: after all levels; see _addresses.md_.
 
 *fallback*
 	If true, the master has this address of the vice while no vice is up. Default: false.
@@ -231,9 +228,9 @@ and a changed level with the next start or stop.
 	A virtual MAC address that moves with the address, as in "00:00:5e:00:01:33". Entries of one role may share it.
 
 *source*
-	If true, the address is the source of outgoing packets wherever it would be after *ip address add*, even beside an address of the node
-	itself; see *cssc-address*(8). A change takes effect within 10 seconds, and keeps the connections. With the node's own IPv4 prefix the
-	key has no effect, and *cssc verify* warns. Default: false.
+	If true, the address can be the source of outgoing packets even beside an address of the node itself; see *cssc-address*(8). A change
+	takes effect within 10 seconds, and keeps the connections. With the node's own IPv4 prefix the key has no effect, and *cssc verify* warns.
+	Default: false.
 
 # [routing]
 
@@ -251,10 +248,9 @@ A route or rule is for IPv6 if it has such an address or begins with _inet6_.
 
 # [[resource]]
 
-Something that an OCF resource agent runs on the node with a role or on all, such as a file system, see *cssc-resource*(8). Resources of the
-same role and level start one after another in the order of the files, and stop in reverse. One of all nodes whose unit has *on_failure =
-"continue"* stands outside of that order. *cssc apply* starts new resources and stops removed ones. Other changes take effect at the next
-start.
+Something that an OCF resource agent runs, such as a file system, see *cssc-resource*(8). Resources of the same role and level start one
+after another in the order of the files, and stop in reverse. One of all nodes whose unit has *on_failure = "continue"* stands outside of
+that order. *cssc apply* starts new resources and stops removed ones. Other changes take effect at the next start.
 
 On every eligible node, *cssc apply* refuses a missing agent, an unusable secrets file, and parameters that contradict the agent's metadata.
 It then runs validate-all at level 10 for each new or changed resource and the first one of each role, for at most 5 s plus 2 s for each
@@ -287,9 +283,9 @@ further changed one. Those failures are only warnings; read them first with *css
 	As for a _[[service]]_. cssc observes a resource of the master, unless it is a disk or its agent is known to write no data.
 
 *role*
-	_master_, _vice_, or _all_ for an instance on every eligible node. Two nodes may be vice for a moment, so a resource that must not run
-	twice belongs to the master. With _vice_ or _all_, a disk that may be shared is refused without *exclusive_disk*. To change the role,
-	remove the resource, wait until it has stopped, and add it again. Default: _master_.
+	_master_, _vice_, or _all_ for every eligible node. Two nodes may be vice for a moment, so a resource that must not run twice belongs to
+	the master. With _vice_ or _all_, a disk that may be shared is refused without *exclusive_disk*. To change the role, remove the resource,
+	wait until it has stopped, and add it again. Default: _master_.
 
 *level*
 	The level of the role's targets, or of init with _all_: a number or "last". Services that use the resource need a higher one. Default: 0.
@@ -303,11 +299,13 @@ further changed one. Those failures are only warnings; read them first with *css
 # [[check]]
 
 A health check of a service or of the node, run by *cssc-check*(8). A failing check is a fault of its node. The interface of each
-_[[address]]_ has two implicit checks on every eligible node: a network check and a link check. The link check is left out if a check of the
-node already has that *link*.
+_[[address]]_ has two implicit checks on every eligible node: a network check and a link check. To tolerate a brief loss of the carrier,
+replace the latter by a check of the node with that *link* and a higher *fall*.
 
 *cssc apply* first tries each new or changed check where it would run now, also with *--dry-run*, and refuses one that fails on a node
-without a fault. A check that has no result after about a minute counts as not tried. A dry run spares a check with _keepalived = true_.
+without a fault. A check that has no result after about a minute counts as not tried. A dry run spares a check with _keepalived = true_. The
+plan warns if the check of a unit names another node or the virtual IP, but cannot see that inside a script. That warning does not fail
+*cssc doctor --strict*.
 
 Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *command* and *stand_in*.
 
@@ -336,8 +334,7 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *comma
 	default "250ms", and *rise*, by default 1. See *cssc-check*(8).
 
 *keepalived*
-	If true, *command* runs by the rules of keepalived, see *cssc-check*(8). Above all, the processes that it starts live on. Not with
-	*unit*. Default: false.
+	If true, *command* runs by the rules of keepalived, see *cssc-check*(8). Not with *unit*. Default: false.
 
 *counts*
 	If false, a check with *keepalived* passes whatever its command returns, and also after the timeout. Default: true.
@@ -367,12 +364,13 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *comma
 	only "10s", see *cssc-check*(8).
 
 *wait*
-	If true, the start of *unit*, which must be a service, ends only when the check passes. Its level waits for that, at most for the
-	level's *timeout* and the unit's _TimeoutStartSec=_. Default: false.
+	If true, the start of *unit*, which must be a service, ends only when the check passes. Its level waits for that, at most for the level's
+	*timeout* and the unit's _TimeoutStartSec=_. The check must not need anything that starts later, such as the virtual IP. Default: false.
 
 *probe*
-	The TCP port test: if *http* or *tcp* names a loopback address, another node connects to the same port on the master's addresses,
-	and each standby reports a process outside *unit* that answers the check. False turns both off. Default: true.
+	The TCP port test: if *http* or *tcp* names a loopback address, another node connects to the same port on the master's addresses, and each
+	standby reports a process outside *unit* that answers the check, unless its unit has *Conflicts=* and *Before=* on *unit*. False turns
+	both off. Default: true.
 
 *minor*
 	If true, a failure counts less than any service. It causes a failover only to a node that is otherwise as healthy, and only within
@@ -779,7 +777,7 @@ these keeps an agent from loading a file.
 
 # EXAMPLES
 
-Three nodes:
+Three nodes, with more time for one level:
 
 ```
 [cluster]
@@ -797,11 +795,7 @@ address = "192.0.2.3"
 
 [security]
 keyring = "/etc/cssc/keyring"
-```
 
-More time for one level:
-
-```
 [sequence.init.level.3]
 timeout = "5m"
 ```

@@ -25,10 +25,7 @@ cssc_error_t cssc_checkpoint_get(const char *component_name, void *buffer, size_
 	The buffer is too small. Only the size is stored.
 
 *CSSC_EAGAIN*
-	The agent does not run, or no master has answered.
-
-*CSSC_EINVAL*
-	An argument is missing, or the component name is invalid.
+	No master has answered.
 
 *CSSC_ENOENT*
 	The component has no checkpoint.

@@ -22,10 +22,10 @@ cssc_error_t cssc_checkpoint_set(const char *component_name, uint64_t term, cons
 	A quorum has saved the checkpoint.
 
 *CSSC_EAGAIN*
-	The agent does not run, or the outcome is unknown. Repeat the call.
+	The outcome is unknown. Repeat the call.
 
 *CSSC_EINVAL*
-	An argument is missing or invalid, or the checkpoints would exceed their limit.
+	The checkpoints would exceed their limit.
 
 *CSSC_ENOTSUP*
 	This node is not the master of _term_.

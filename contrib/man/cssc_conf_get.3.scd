@@ -14,7 +14,7 @@ cssc_error_t cssc_conf_get(cssc_conf_t tag, ...);
 
 # DESCRIPTION
 
-*cssc_conf_get*() gets one value. The remaining arguments depend on the tag:
+The further arguments of *cssc_conf_get*() depend on the tag:
 
 *CSSC_CONF_CHANNEL*, char \*_buffer_, int _size_
 	The channel on which the events are published: a name on the system bus.
@@ -45,7 +45,7 @@ _buffer_ has room for _size_ bytes, including the terminating null byte; 256 are
 	The tag or the sequence is unknown, or the output pointer is NULL.
 
 *CSSC_EAGAIN*
-	The agent is not running, or is still starting. The function does not wait for it.
+	The agent is not running.
 
 # SEE ALSO
 

@@ -16,12 +16,12 @@ cssc_error_t cssc_dispatch(int fd);
 
 *cssc_dispatch*() reads the received messages, maintains the connection, and calls the functions of the program: callbacks, the notification of a cancellation, results of operations. It never waits. _fd_ is the descriptor of *cssc_fd*(3).
 
-The functions are called in the order of the agent's messages, see THREADS in *libcssc*(3). A slow function delays the others: start the work and return.
+The functions are called in the order of the agent's messages. A slow function delays the others: start the work and return.
 
 # RETURN VALUE
 
 *CSSC_OK*
-	Messages were handled; a function of the program was called for each that concerns it.
+	Messages were handled.
 
 *CSSC_EBADF*
 	_fd_ is not the descriptor of *cssc_fd*(3).

@@ -14,7 +14,7 @@ cssc_error_t cssc_fail(cssc_call_tag_t call_tag, const char *reason);
 
 # DESCRIPTION
 
-*cssc_fail*() is *cssc_done*(3) with *CSSC_STATUS_ERROR* and a reason, which *cssc status* and the journal show. Describe what was attempted, on what, why it failed, and what to do. The reason is truncated to 1024 bytes. Line breaks become spaces; control characters and bytes that are not UTF-8 become question marks. Pass NULL to give no reason.
+*cssc_fail*() is *cssc_done*(3) with *CSSC_STATUS_ERROR* and a reason, which *cssc status* and the journal show. The reason is truncated to 1024 bytes. Line breaks become spaces; control characters and bytes that are not UTF-8 become question marks. Pass NULL to give no reason.
 
 # RETURN VALUE
 

@@ -14,7 +14,7 @@ cssc_error_t cssc_fd(int *fd_out);
 
 # DESCRIPTION
 
-*cssc_fd*() stores the one descriptor that becomes readable when *cssc_dispatch*(3) has something to do: a message of the agent, connection maintenance, or an expired timer. It is the descriptor of *sd_event_get_fd*(3).
+*cssc_fd*() stores the one descriptor that becomes readable when *cssc_dispatch*(3) has something to do, including timers.
 
 It stays the same until *cssc_close*(3), across restarts of the agent and of the bus, and belongs to the library: do not read from it and do not close it.
 

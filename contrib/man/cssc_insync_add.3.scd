@@ -14,7 +14,7 @@ cssc_error_t cssc_insync_add(const char *component_name, uint64_t term, const ch
 
 # DESCRIPTION
 
-*cssc_insync_add*() adds a node to the in-sync set of a component. Only nodes in that set are promoted. The node must have every acknowledged write. From the start of the call, whatever its result, the service must acknowledge no write without that node, until *cssc_insync_remove*(3) has succeeded.
+*cssc_insync_add*() adds a node to the in-sync set of a component. The node must have every acknowledged write. From the start of the call, whatever its result, the service must acknowledge no write without that node, until *cssc_insync_remove*(3) has succeeded.
 
 Only the service on the master changes the set. _term_ is that in which it was promoted, from *cssc_node_info_t*. The first change creates the set with the master in it; a _node_ of NULL does only that. The call may take 10 seconds, during which other threads wait for the library. It is not repeated.
 
@@ -24,10 +24,10 @@ Only the service on the master changes the set. _term_ is that in which it was p
 	The node is in the set.
 
 *CSSC_EAGAIN*
-	The agent does not run or cannot reach the node, or the outcome is not known yet. Repeat the call.
+	The agent cannot reach the node, or the outcome is not known yet. Repeat the call.
 
 *CSSC_EINVAL*
-	The component name is missing or invalid, or the node is unknown or not eligible.
+	The node is unknown or not eligible.
 
 *CSSC_ENOTSUP*
 	This node is not the master of the term.

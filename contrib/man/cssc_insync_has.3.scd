@@ -14,7 +14,7 @@ cssc_error_t cssc_insync_has(const char *component_name, const char *node, int *
 
 # DESCRIPTION
 
-*cssc_insync_has*() stores 1 if the node is in the in-sync set of the component, and 0 if it is not or there is no set. It works on every node, and the master confirms the answer. A new primary must wait for each node of the set, or remove it. A standby must not discard its data while it is in the set.
+*cssc_insync_has*() stores 1 if the node is in the in-sync set of the component, and 0 if it is not or there is no set. It works on every node, and the master confirms the answer.
 
 # RETURN VALUE
 
@@ -22,10 +22,7 @@ cssc_error_t cssc_insync_has(const char *component_name, const char *node, int *
 	The result is stored.
 
 *CSSC_EAGAIN*
-	The agent does not run, or no master has answered.
-
-*CSSC_EINVAL*
-	An argument is missing, or the component name is invalid.
+	No master has answered.
 
 *CSSC_ENOTSUP*
 	There is no majority.

@@ -24,10 +24,10 @@ cssc_error_t cssc_insync_remove(const char *component_name, uint64_t term, const
 	The node can no longer be promoted.
 
 *CSSC_EAGAIN*
-	The agent does not run, or the outcome is not known yet. Repeat the call.
+	The outcome is not known yet. Repeat the call.
 
 *CSSC_EINVAL*
-	The component name is missing or invalid, or the node is the master.
+	The node is the master.
 
 *CSSC_ENOTSUP*
 	This node is not the master of the term.

@@ -30,7 +30,7 @@ cssc_error_t cssc_master_ready(cssc_master_t *master_out);
 	The output pointer is NULL.
 
 *CSSC_EAGAIN*
-	No master is ready, or the agent is not running. The function does not wait; try again at the event of *CSSC_CONF_EVT_MASTER_READY*, see *cssc_conf_get*(3).
+	No master is ready, or the agent is not running. Try again at the event of *CSSC_CONF_EVT_MASTER_READY*, see *cssc_conf_get*(3).
 
 # SEE ALSO
 

@@ -24,10 +24,7 @@ cssc_error_t cssc_node_info(cssc_node_info_t *info_out);
 
 # DESCRIPTION
 
-*cssc_node_info*() stores the current state of this node.
-
-_node_, _cluster_
-	Names of the node and of the cluster.
+*cssc_node_info*() stores the names of this node and of its cluster, and:
 
 _master_, _vice_
 	Names of the nodes that hold these roles; empty while none does, or none is known.
@@ -52,7 +49,7 @@ A value from a newer agent that the library does not know is reported as *CSSC_S
 	The output pointer is NULL.
 
 *CSSC_EAGAIN*
-	The agent is not running, or is still starting. The function does not wait for it.
+	The agent is not running.
 
 # NOTES
 

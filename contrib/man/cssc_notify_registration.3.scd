@@ -18,7 +18,7 @@ cssc_error_t cssc_notify_registration(cssc_notify_t notify_func);
 
 *cssc_notify_registration*() registers _notify_func_, which is called when a sequence is canceled on this node: some of its callbacks were invoked, and the rest will not be. *cssc-units*(7) has the causes, under Precedence.
 
-*cssc_dispatch*(3) calls the function with the sequence and with the level at which callbacks were last invoked. The open invocations of the sequence are canceled by then: *cssc_done*(3) returns *CSSC_ESRCH* for them. The next run begins after this notification was sent.
+*cssc_dispatch*(3) calls the function with the sequence and with the level at which callbacks were last invoked. The open invocations of the sequence are void by then. The next run begins after this notification was sent.
 
 A process can have one such function. It survives restarts like a registration.
 

@@ -53,7 +53,7 @@ _reason_
 # RETURN VALUE
 
 *CSSC_OK*
-	The operation is accepted. _result_func_ gets its result.
+	The operation is accepted.
 
 *CSSC_EALREADY*
 	Another operation is in progress; *cssc_error_text*(3) names it.

@@ -40,11 +40,8 @@ cssc_error_t cssc_register(const cssc_regparam_t *reg_args);
 _component_name_
 	The name that status and journal show, the same on every node; see LIMITS in *org.cssc.Agent1*(5).
 
-_callback_func_
-	The function to call.
-
 _sequence_, _level_
-	When to call it. Sequences are *CSSC_INIT*, *CSSC_SHUT*, *CSSC_PROMOTE*, *CSSC_DEMOTE*, *CSSC_DISQUALIFY*, *CSSC_QUALIFY*; levels are 0 to N, as reported by *cssc_conf_get*(3), and *CSSC_LAST_LEVEL*, which follows N. For the other values of _sequence_, see *Notifications* below.
+	Sequences are *CSSC_INIT*, *CSSC_SHUT*, *CSSC_PROMOTE*, *CSSC_DEMOTE*, *CSSC_DISQUALIFY*, *CSSC_QUALIFY*; levels are 0 to N, as reported by *cssc_conf_get*(3), and *CSSC_LAST_LEVEL*, which follows N. For the other values of _sequence_, see *Notifications* below.
 
 _client_data_
 	Passed to the function; may be NULL.
@@ -55,7 +52,7 @@ _timeout_usec_
 _on_failure_
 	The failure policy: *CSSC_POLICY_HOLD*, *CSSC_POLICY_ABORT*, *CSSC_POLICY_CONTINUE*, *CSSC_POLICY_FENCE*, *CSSC_POLICY_RETRY*, or *CSSC_POLICY_CONFIGURED*.
 
-A component may be registered at many levels, once at each. The registration survives restarts of the agent and of the message bus. It ends with *cssc_unregister*(3), *cssc_close*(3), or the exit of the process. Do not unregister before an exit: the agent then does not wait for the service while it restarts.
+A component may be registered at many levels, once at each. The registration ends with *cssc_unregister*(3), *cssc_close*(3), or the exit of the process. Do not unregister before an exit: the agent then does not wait for the service while it restarts.
 
 ## The callback
 
@@ -72,7 +69,7 @@ _call_tag_
 
 The function should start the work and return; report the end of the work with *cssc_done*(3) or *cssc_fail*(3), from the function itself or later, from any thread. Until then, the next level does not begin on this node.
 
-An invocation becomes void when its sequence is canceled (*cssc_notify_registration*(3)), when a newer one for the same registration arrives, and when the message bus is restarted. A late *cssc_done*() then returns *CSSC_ESRCH*. The work of a void invocation must have ended before the component answers its next one, or a canceled promote could make it primary after its demote.
+An invocation becomes void when its sequence is canceled (*cssc_notify_registration*(3)), when a newer one for the same registration arrives, and when the message bus is restarted. The work of a void invocation must have ended before the component answers its next one, or a canceled promote could make it primary after its demote.
 
 ## Notifications
 
@@ -87,7 +84,7 @@ An invocation becomes void when its sequence is canceled (*cssc_notify_registrat
 	This process, or another one, has registered the component at this level.
 
 *CSSC_EINVAL*
-	An argument is missing, out of range, or invalid for the configuration: a level above N, a name with other characters, or a timeout above a day.
+	An argument is missing or invalid, such as a level above N.
 
 *CSSC_EAGAIN*
 	The agent did not appear in time, or has reached its limit of registrations. Nothing is registered.

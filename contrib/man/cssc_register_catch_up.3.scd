@@ -14,9 +14,7 @@ cssc_error_t cssc_register_catch_up(const cssc_regparam_t *reg_args);
 
 # DESCRIPTION
 
-*cssc_register_catch_up*() registers a callback like *cssc_register*(3). If the node has passed the level on its way to its present role, the callback is called all the same, with *CSSC_FLAG_CATCH_UP* in _flags_. So a program that starts late, or restarts, learns its role from its callbacks. CATCH-UP in *org.cssc.Agent1*(5) has the order of the calls.
-
-Use it for all callbacks of a component. Register *CSSC_DEMOTE* and *CSSC_SHUT* first, then *CSSC_INIT*, then the others.
+*cssc_register_catch_up*() registers a callback like *cssc_register*(3). If the node has passed the level on its way to its present role, the callback is called all the same, with *CSSC_FLAG_CATCH_UP* in _flags_. Use it for all callbacks of a component, in the order that CATCH-UP in *org.cssc.Agent1*(5) gives.
 
 # RETURN VALUE
 

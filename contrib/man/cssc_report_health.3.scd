@@ -18,8 +18,6 @@ With *cssc_report_health*(), a service that runs but cannot do its work tells th
 
 This process must have registered the component with *cssc_register*(3). ReportHealth in *org.cssc.Agent1*(5) has the effect.
 
-The report ends with the last registration of the component.
-
 # RETURN VALUE
 
 *CSSC_OK*

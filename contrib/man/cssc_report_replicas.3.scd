@@ -21,20 +21,17 @@ cssc_error_t cssc_report_replicas(const char *component_name, const cssc_replica
 
 # DESCRIPTION
 
-*cssc_report_replicas*() replaces what this node has reported about a component, for status and metrics on all nodes. ReportReplicas in *org.cssc.Agent1*(5) has the limits.
+*cssc_report_replicas*() replaces what this node has reported about a component, for status and metrics on all nodes. ReportReplicas in *org.cssc.Agent1*(5) explains the fields.
 
-_lag_bytes_ is *CSSC_LAG_UNKNOWN* if the service cannot measure it. _state_ is a short text for operators. _obstacle_ refuses a switchover to that node, but no failover. Both texts may be NULL.
+_lag_bytes_ is *CSSC_LAG_UNKNOWN* if the service cannot measure it. Both texts may be NULL.
 
 # RETURN VALUE
 
 *CSSC_OK*
 	The agent has accepted the report.
 
-*CSSC_EAGAIN*
-	The agent does not run.
-
 *CSSC_EINVAL*
-	An argument is missing or invalid, or a node is unknown.
+	A node is unknown.
 
 # SEE ALSO
 

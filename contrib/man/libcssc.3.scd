@@ -31,7 +31,7 @@ With this library, a service registers callbacks for levels of sequences, throug
 
 # EVENT LOOP
 
-Add the descriptor from *cssc_fd*(3) to your *poll*(2) set, without a timeout, and call *cssc_dispatch*(3) when it is readable:
+Call *cssc_dispatch*(3) whenever the descriptor of *cssc_fd*(3) is readable:
 
 ```
 struct pollfd watched = {.events = POLLIN};
@@ -72,14 +72,15 @@ After a restart of the *message bus*, it reconnects within two seconds, and regi
 
 A callback may be repeated: its work must be idempotent by term, sequence and level.
 
-The library does not stop a service when its node loses its role. The agent does that through demote, and kills a system service whose demote callbacks have not succeeded when the lease ends. *cssc-safety*(7) lists the programs that are not killed, such as those of a login session. They must check the term themselves.
+The library does not stop a service when its node loses its role; the agent does, see PRIMARIES in *org.cssc.Agent1*(5). A program that the agent does not kill, as in a login session, must check the term itself.
 
 # ERRORS
 
-The page of each function lists the errors that are particular to it. These apply to every function that returns an error code:
+These errors apply to every function that returns an error code:
 
 - *CSSC_EACCES* in a forked process. A function that registers, answers, reports or changes something, or reads a checkpoint, also returns it to a caller that is neither root nor allowed by polkit, see ACCESS in *org.cssc.Agent1*(5).
-- *CSSC_EINVAL* if *CSSC_GROUP* cannot be the name of a group.
+- *CSSC_EAGAIN* if the function needs the agent, and that does not run or is still starting. Only the functions of *cssc_set_wait*(3) wait for it.
+- *CSSC_EINVAL* if an argument is missing or invalid, or *CSSC_GROUP* cannot be the name of a group.
 - *CSSC_ENOTSUP* if there is no message bus, the process is out of memory or descriptors, or another unrecoverable error occurs.
 
 *cssc_error_text*(3) has the reason, and *errno*(3) the value of the same name, such as _ENOMSG_; the numbers differ.  After a failure, do not use the output arguments, unless the page says otherwise.

@@ -6,20 +6,11 @@ org.cssc.Agent1 - the D-Bus interface of cssc-agent
 
 # DESCRIPTION
 
-*cssc-agent*(8) owns the name _org.cssc.Agent1_ on the system bus. Its objects are
+*cssc-agent*(8) owns the name _org.cssc.Agent1_ on the system bus. Each section *INTERFACE* names its objects.
 
-[[ /org/cssc/Agent1
-:< the node and its agent
-|  /org/cssc/Agent1/node/NAME
-:  one node of the cluster
-|  /org/cssc/Agent1/operation/NUMBER
-:  one operation, kept for some time after it ends
-|  /org/cssc/Agent1/registration/NUMBER
-:  one registration
+In the _NAME_ of a node's object, a leading digit and every byte other than a letter or a digit is escaped as an underscore and two hexadecimal digits.
 
-In _NAME_, a leading digit and every byte other than a letter or a digit is escaped as an underscore and two hexadecimal digits.
-
-No method waits for an operation to end. The argument _flags_ must be 0 unless the method defines a flag, and unknown options are rejected. The last argument of every signal is a dictionary; later versions may add keys, so ignore unknown ones. Properties are read-only, and change before the signals that explain the change. *ACCESS* lists the polkit action of each method.
+No method waits for an operation to end. The argument _flags_ must be 0 unless the method defines a flag, and unknown options are rejected. The last argument of every signal is a dictionary; later versions may add keys, so ignore unknown ones. Properties are read-only, and change before the signals that explain the change.
 
 ## Groups
 
@@ -35,13 +26,21 @@ _Callback_ and _SequenceCanceled_ are sent to one connection only. Clients shoul
 
 The agent may restart at any time. Registrations and open invocations survive the restart, and answers to earlier invocations are accepted. When the owner of the name changes, call _GetPendingCallbacks_. When the bus restarts, connect and register again. When a connection ends, its registrations end, and its open invocations fail.
 
-The agent remembers the callbacks of a system service whose connection has ended. While the service or the bus restarts, a level waits for such a callback up to its time limit, and then the failure policy applies. So a service should not unregister when it exits. The agent forgets a callback when it is unregistered, when its service is removed or stopped on purpose, or when the restarted program does not register it within 5 s of its other callbacks.
-
-Before the master stops or restarts a service for an operator, it calls the demote callbacks of that service outside a sequence, and stays master. It first calls _org.freedesktop.DBus.Peer.Ping_ on the client; without an answer within 2 s, a callback has only 3 s. A process that is not ended after all gets its promote callbacks with flag 8, whatever its options. A service of the master that has none becomes unhealthy.
-
 The work of a canceled invocation must have ended before the component answers its next one. Otherwise a canceled promote could make it primary after its demote.
 
-A component that registers late is not called for levels that have passed; it must read Role, Term, Ready and Sequence. A vice that stays vice under a new master runs no sequence; its services can register for _master-change_ or _reconnect_.
+A callback that is registered while its level runs is invoked at once. A late answer still counts while the run is held for it.
+
+## A service that restarts
+
+The agent remembers the callbacks of a system service whose connection has ended, so a service should not unregister when it exits. A level waits for such a callback up to its time limit, and then the failure policy applies. A forced shutdown waits at most 10 s, and a demote after a lost lease does not wait. If a service of the cluster has failed, init and promote start it again, and demote and shut continue without it.
+
+If its unit is active again and does not register within _registration_timeout_, a service of the cluster with a callback for its role is unhealthy, and holds up no demote. Any other service is forgotten then. The agent also forgets a callback in these cases:
+
+- Its service is removed, is stopped on purpose, or has failed and was never added to the cluster.
+- The unit runs on without a restart for 1 s after it has closed its connection.
+- The restarted program does not register it within 5 s of its other callbacks.
+
+A program does not count as a system service in a scope or a user's manager, or in the unit of sshd, getty, cron or atd.
 
 # PRIMARIES
 
@@ -50,9 +49,25 @@ A registration with the sequence _primary_ and a level of promote asks for all c
 - _promote_ at that level of init or promote, when the node becomes master. A program that registers on a master gets one such call, with flag 8.
 - _demote_ at the mirror level, when the node ceases to be master.
 
-Both name the object of that registration, and have the info primary. A call for promote is void when init or promote is canceled. The registration occupies those three levels of its component, and *UnregisterCallback* ends all of them.
+Both name the object of that registration, and have the info primary. The registration occupies those three levels of its component. A call for promote is void when init or promote is canceled.
 
-The option unit names the service that serves, if that is not the caller's. A failover continues past a failed demote, because ending that unit ends the primary. Only root may name another unit than its own. cssc ends both units if the demote does not succeed. When the named unit restarts, register again with the option renew (b) alone. That replaces the registration in one step, so the higher levels wait until the unit is promoted again.
+The option unit names the service that serves, if that is not the caller's; only root may name another one. cssc then ends both units if the demote does not succeed. When the named unit restarts, register again with the option renew (b) alone, so that the higher levels wait until it is promoted again.
+
+## A demote that does not succeed
+
+A system service with a demote callback is ended when its node ceases to be master, unless all such callbacks succeed in time; *cssc-safety*(7) has the conditions. It is also ended in a failover for its hang. The agent starts it again as a standby, unless you have stopped it, or it is a oneshot job that was never added. At the end of the lease, all such services are ended at once. A program that has just exceeded a time limit, and has not answered since, has only 5 s; to find such a hang earlier, use *WatchdogSec=*.
+
+A failed demote undoes a switchover. A failover instead ends the unit of a primary, or of a program without a callback for promote, and continues, unless _on_failure_ is set. Other callbacks may have promoted a daemon in another unit, so they undo a failover too, unless their component has _on_failure = "fence"_.
+
+The demote of a script that was ended is _owed_. It runs first when the script's unit is back, and the status fails until it has succeeded, or until *cssc sequence skip demote*.
+
+A service that unregisters its demote callbacks, or closes its connection, and keeps running is not ended. If it unregisters because it is told to stop, the next master waits for its exit.
+
+## A planned stop
+
+Before the master stops or restarts a service for an operator or a change of its role, it calls the demote callbacks of that service, and of those that systemd stops with it. The node stays master, and a failure is only logged. A callback has only 3 s if the service fails a check, or does not answer _org.freedesktop.DBus.Peer.Ping_ within 2 s. There is no call during init or promote, or for a program that has not caught up.
+
+A process that is not ended after all gets its promote callbacks with flag 8, whatever its options. A service of the master that has none becomes unhealthy.
 
 # CATCH-UP
 
@@ -61,7 +76,7 @@ A program that starts late, or restarts, has missed the levels that gave the nod
 . the levels of init that the node has passed;
 . on a master or vice, the passed levels of promote; on a locked node, those of disqualify.
 
-Without the option, a master still makes the calls of promote, and those of init for a component with a callback for promote or demote. The value false refuses those too.
+Without the option, a master still makes the calls of promote, and those of init for a component with a callback for promote or demote. The value false refuses those too. A program that gets no such calls must read Role, Term, Ready and Sequence. The node stays healthy, and *cssc registrations* shows the missed calls.
 
 Between programs the level decides, as in the init of a master. A call waits for those of lower levels, also if their program is restarting, unless that is optional, was stopped or has failed. A call of init also waits until the master has reached the level below, and holds only the higher levels of promote. A running sequence waits for a lower level that is restarting, until _registration_timeout_ after its beginning.
 
@@ -69,35 +84,37 @@ Each call has flag 8, and the node's present role and term. While promote runs, 
 
 The component's calls of the running sequence wait for the catch-up. If the program has restarted during a change of role, its calls of that promote have flag 8 too. A sequence that begins cancels an open catch-up call with _SequenceCanceled_. A process that only reconnects after a restart of the bus gets no completed call again.
 
-A failed catch-up call makes the component unhealthy, so a master fails over. In this way a program that has lost its data can refuse to be primary. The agent repeats the call at growing intervals, and with the node's next role.
+A failed catch-up call makes the component unhealthy, so a master fails over. The agent repeats the call at growing intervals, and with the node's next role. With the option, it does the same if init or promote has continued after a failed call, unless the component is optional.
 
 Except for a demote that is owed, demote, shut, qualify and notifications are never replayed, and the option has no effect on them. So set it on all registrations. Register demote and shut first, so that the agent can always demote the program; then init, then the others.
 
-Without the option, nothing is replayed and the node stays healthy. *cssc registrations*, *cssc log* and *cssc doctor* show the missed calls.
-
 # NOTIFICATIONS
 
-Three kinds of registrations belong to no sequence, and work on any node. No run or operation waits for their answers. The time limit still applies; a call that fails or times out is reported and not repeated.
+Three kinds of registrations belong to no sequence, and work on any node. No run or operation waits for their answers. The time limit still applies; a call that fails or times out is reported and not repeated. A vice that stays vice under a new master runs no sequence, so its services need these calls.
 
 _master-change_, level 0
 	Called on registration if a master is ready, and whenever one is ready in a new term.
 
 _reconnect_, levels 0 to N (the higher one of init and promote) and last
-	Called once for each master, including the one at the registration. A level begins when the master has reached it in its promote or init, this node has reached it in its init, and the calls of this node's lower levels have ended. Another change of master cancels the open calls, and begins again at the lowest level. When a component with a promote callback has caught up on the master, as after its restart, the calls are repeated on all nodes from its lowest level of promote on, with the same term and without flags. A node that has missed several such restarts repeats all levels.
+	Called once for each master, including the one at the registration. A level begins when the master has reached it in its promote or init, this node has reached it in its init, and the calls of this node's lower levels have ended, which has no time limit while the master's promote is held. Another change of master cancels the open calls, and begins again at the lowest level. When a component with a promote callback has caught up on the master, as after its restart, the calls are repeated on all nodes from its lowest level of promote on, with the same term and without flags. A node that has missed several such restarts repeats all levels.
 
 _node-change_, level 0
 	Called when another node joins or leaves, one call at a time and in order. The info has peer (the name), peer-address (from the node table, without a port) and peer-event: _joined_, _left_ (in order, or removed from the table) or _lost_ (no answer for about two leases). The events of a node alternate between joined and one of the others. The first calls give the state of each node that has been in the cluster since the first such registration of this boot.
+
+	A node that is _lost_ may still run, so do not take over its data. A node that has rebooted unnoticed is _lost_, and a change of address gives _left_ and _joined_. The return of a node that never noticed its own absence is reported up to 30 s late.
 
 	A restart of the agent neither loses nor repeats a call. It misses only a node that goes and returns without a reboot while the agent is down. If more than 16 events of one node wait for a client, the two newest are dropped.
 
 # INTERFACE org.cssc.Agent1.Manager
 
-The node and its agent, on the object /org/cssc/Agent1.
+On /org/cssc/Agent1.
 
 ## Methods
 
+The fields of the lists of nodes, registrations and operations are as the properties of their objects.
+
 *RegisterCallback(s component, s sequence, i level, a{sv} options, out o registration)*
-	Registers for the Callback signal at one level of one sequence. Sequence is init, shut, promote, demote, disqualify, qualify, _primary_ (see *PRIMARIES*), or a name under *NOTIFICATIONS*; level is 0 to N, or -1 for last. Options: cookie (t) is passed back in every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence, retry) override the configuration; catch-up (b) asks for a level that the node has passed, or if false refuses even the calls that make a master, see *CATCH-UP*; unit (s) is for a primary. The signal may arrive before the reply.
+	Registers for the Callback signal at one level of one sequence. Sequence is init, shut, promote, demote, disqualify, qualify, _primary_, or a name under *NOTIFICATIONS*; level is 0 to N, or -1 for last. Options: cookie (t) is passed back in every invocation; timeout-usec (t) and on-failure (s: hold, abort, continue, fence, retry) override the configuration; catch-up (b), see *CATCH-UP*; unit (s), see *PRIMARIES*. The signal may arrive before the reply.
 
 *UnregisterCallback(o registration)*
 	Removes one registration of the calling connection.
@@ -106,13 +123,13 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Answers an invocation of the calling connection, once. Status 0 means success, and -1 a failure that message explains in one line. Answer a canceled invocation too, when its work has ended. That fails with NoSuchInvocation, but shows that the program does not hang.
 
 *ReportHealth(s component, b healthy, s reason)*
-	Reports that a component of the calling connection is unhealthy, or healthy again. An unhealthy one that is registered for promote or demote counts as a failed unit of the node's role; any other one also makes the node not ready. The report ends with the component's registrations.
+	Reports that a component of the calling connection is unhealthy, or healthy again. An unhealthy one that is registered for promote or demote counts as a failed unit of the node's role; any other one also makes the node not ready. The report of an optional component is only shown. A report ends with the component's registrations.
 
 *GetInSync(s component, t flags, out as members)*
-	Lists the in-sync set of a component: the nodes that have every acknowledged write. The list is empty if there is no set. The master confirms the answer, so the call fails without one.
+	Lists the in-sync set of a component, or nothing if there is none. The master confirms the answer, so the call fails without one.
 
 *AddInSync(s component, t term, as nodes, t flags, out as members)*
-	Adds nodes to the in-sync set of a component, and lists the set. The first change creates the set with the master in it; from then on only nodes in sync are promoted. Refused unless this node is the master of the term. From the start of the call, whatever its result, the service must acknowledge no write without these nodes.
+	Adds nodes to the in-sync set of a component, and lists the set. The first change creates the set with the master in it. Refused unless this node is the master of the term. From the start of the call, whatever its result, the service must acknowledge no write without these nodes.
 
 *RemoveInSync(s component, t term, as nodes, t flags, out as members)*
 	Removes nodes from the in-sync set, and lists the set. It returns when these nodes can no longer be promoted; only then may the service acknowledge writes without them. After an error the outcome is unknown, and the call may be repeated. Refused like AddInSync, and for the master itself.
@@ -174,13 +191,13 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Returns all properties and lists as one JSON document, see *STATUS DOCUMENT*.
 
 *ListNodes(t flags, out a(ssstbbbsso) nodes)*
-	Lists the nodes of the cluster as this node sees them: node, state, role, term, eligible, qualified, alive, why (the reason for a missing role, or another problem), address, object.
+	Lists the nodes of the cluster as this node sees them: node, state, role, term, eligible, qualified, alive, why, address, object.
 
 *ListRegistrations(t flags, out a(tssisstso) registrations)*
-	Lists the registrations: number, component, sequence, level, connection, unit, time limit in microseconds (0 = as configured), failure policy, object.
+	Lists the registrations: number, component, sequence, level, connection, unit, time limit, failure policy, object.
 
 *ListOperations(t flags, out a(tsssssto) operations)*
-	Lists running and recent operations, including those on other nodes that were requested here: number, operation, node, requester, step, result (running, done, failed, canceled), start on the boot-time clock in microseconds, object.
+	Lists running and recent operations, including those on other nodes that were requested here: number, operation, node, requester, step, result, start, object.
 
 *ListMembers(t flags, out a(ssss) members)*
 	Lists the units that the level targets want: unit, target, outcome of the last task, reason.
@@ -219,7 +236,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Does what *cssc reload* does; an invalid configuration gives InvalidArgs. After 3 minutes the call fails with TryAgain, and the reload continues.
 
 *Keys(s verb, s key, t flags, out a(sbasas) keys)*
-	Performs the verb list, rotate or remove (with key) as *cssc keys* does, and then lists the keys: an identifier of 12 hexadecimal digits, whether it is the primary key, the nodes that have it, and those that lack it or have not answered. The call may take several seconds, and is refused in a cluster of one.
+	Performs the verb list, rotate or remove (with key) as *cssc keys* does, and then lists the keys: an identifier of 12 hexadecimal digits, whether it is the primary key, the nodes that have it, and those that lack it or have not answered. The call is refused in a cluster of one.
 
 *ResetVoter(t flags)*
 	Does what *cssc voter reset* does, with the same risk of two masters.
@@ -248,7 +265,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 *Apply(ay file, t flags, a{sv} options, out as plan)*
 	Does what *cssc apply* does with this text, plain or compressed with gzip. Returns the changes and the steps as soon as a quorum has saved it. Flag 1 only checks, and appends the nodes' warnings about resources. Options: reason (s).
 
-	Apply, ApplyConfiguration and Join can take longer than the default timeout of most D-Bus libraries, see *cssc apply*. After the error Timeout, ConfigHistory tells the outcome.
+	Apply, ApplyConfiguration and Join can take longer than the default timeout of most D-Bus libraries. After the error Timeout, ConfigHistory tells the outcome.
 
 *ApplyConfiguration(ay file, t flags, a{sv} options, out as plan, out t base, out t generation)*
 	Like Apply, and also returns the generation that the plan was made for and the saved one. They are equal after flag 1 or an empty plan. Options: reason (s), force (b), keep-keys (b) and base (t), as for *cssc apply*.
@@ -274,7 +291,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Invokes one registration, which has at most one unanswered invocation. Flag 1 is noboot: no reboot follows the shutdown. Flag 2 is failover: in a call for master-change, reconnect or the promote of a master, the former master did not hand over. Flag 4 is initial: a call for reconnect or node-change describes the state at the registration. Flag 8 is catch-up: the node had passed the level at the registration. Info: cookie (t); node, cluster, state, role, master, vice (s) and the fencing token term (t), as of the start of the run; resume (b) if a restarted agent resends the tag; primary (b) for a primary; owed (b) for a demote that a kill has cut short, during which SetCheckpoint is refused for that connection, its unit and its component; for node-change, peer, peer-address and peer-event (s).
 
 *SequenceCanceled(s sequence, i last\_level, a{sv} info)*
-	A sequence was canceled; sent to each subscribed connection. Its open invocations are canceled. Last\_level is the level at which callbacks were last invoked. For reconnect, only connections with an open call get it.
+	A sequence and its open invocations were canceled; sent to each subscribed connection. Last\_level is the level at which callbacks were last invoked. For reconnect, only connections with an open call get it.
 
 *MasterReady(s node, t term, a{sv} info)*
 	The master has completed its last init or promote level.
@@ -391,7 +408,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 	Current problems, as text.
 
 *Diagnosis a(sssssasb)*
-	Everything that needs an operator, see *PROBLEMS*: a held run, the problems of the cluster, and those of the property Problems. *cssc status* shows the same list.
+	Everything that needs an operator, as *cssc status* shows it; see *PROBLEMS*.
 
 *ConfigHash s*
 	Hash of the safety-relevant part of the configuration.
@@ -416,7 +433,7 @@ The node and its agent, on the object /org/cssc/Agent1.
 
 # INTERFACE org.cssc.Agent1.Node
 
-One node of the cluster, as this node sees it, on /org/cssc/Agent1/node/NAME.
+On /org/cssc/Agent1/node/NAME, as this node sees it.
 
 ## Properties
 
@@ -424,10 +441,10 @@ One node of the cluster, as this node sees it, on /org/cssc/Agent1/node/NAME.
 	Name of the node. Never changes.
 
 *State s*
-	State of the node, as the Manager's State.
+	As the Manager's.
 
 *Role s*
-	Role of the node, as the Manager's Role.
+	As the Manager's.
 
 *Term t*
 	Term in which it holds the role.
@@ -456,13 +473,13 @@ One node of the cluster, as this node sees it, on /org/cssc/Agent1/node/NAME.
 	0 = no message yet. Changes are not signalled.
 
 *ReachedLevel s*
-	Highest init level it has reached, as a number or last; empty before the first.
+	As the Manager's.
 
 *Version s*
 	Version of its agent, empty while unknown.
 
 *ConfigHash s*
-	Hash of the safety-relevant part of its configuration, empty while unknown.
+	As the Manager's; empty while unknown.
 
 *InStep b*
 	Whether ConfigHash equals this node's, or is unknown. If false, the node gets a role only after all others.
@@ -474,11 +491,11 @@ One node of the cluster, as this node sees it, on /org/cssc/Agent1/node/NAME.
 	The reason for a missing role, or another problem; empty without one.
 
 *WhyKind s*
-	Kind of the problem that Why describes; empty if it describes none.
+	As the Manager's.
 
 # INTERFACE org.cssc.Agent1.Operation
 
-One operation, on /org/cssc/Agent1/operation/NUMBER, while it runs and for a while after.
+On /org/cssc/Agent1/operation/NUMBER, while it runs and for a while after.
 
 ## Properties
 
@@ -488,7 +505,7 @@ Only Step, Result, Error and EndedUSec change.
 	Number of the operation.
 
 *Kind s*
-	Operation: disqualify, qualify, shutdown, switchover, start, cluster-shutdown, rolling-reboot.
+	As in RequestOperation.
 
 *Node s*
 	Node it acts on.
@@ -522,7 +539,7 @@ Only Step, Result, Error and EndedUSec change.
 
 # INTERFACE org.cssc.Agent1.Registration
 
-One registration, on /org/cssc/Agent1/registration/NUMBER.
+On /org/cssc/Agent1/registration/NUMBER.
 
 ## Properties
 
@@ -570,21 +587,22 @@ waiting call holds up its connection, so a service with callbacks should use a s
 The field accepted\_losses of the status counts the uses of *cssc failover --accept-data-loss*, so that a service can keep the copy of a
 returning node instead of rewinding it.
 
+To notice a restore, save the field _voter_ of *cssc insync list --json* beside the data; it changes when cssc finds that the node was restored. A node that is master by then shows _restored_master_ instead, and its standbys need a full copy. A cluster that is founded anew has no sets, so nobody knows the newest copy. Create a set again only if the status has _data_chosen_, as after *cssc failover --last-resort*.
+
 The state in ReportReplicas may have several parts, separated by "; ". The plan of a switchover repeats each part of the master's state that
 begins with "warning: ". Until the first ReportStandby in a boot, the vice has its addresses as usual. While its copy is stale, /vice and
 /replica answer 503.
 
 # CHECKPOINTS
 
-Checkpoints are part of the cluster state. At most 32 components have one, with 32 KiB in all, which always leaves room for the
-configuration. The master saves at most five a second.
+Checkpoints are part of the cluster state. At most 32 components have one, with 32 KiB in all. The master saves at most five a second.
 
 A callback of promote has the flag _failover_ if the former master did not hand over, and so could not save a last checkpoint in demote. A
 node that becomes master in init must assume the same. Without the flag, that last write may still have failed, as on a full disk.
 
 # STATUS DOCUMENT
 
-_GetStatus_ returns one JSON object, whose fields and types *cssc-json*(5) lists. Keys are only ever added. Most fields are the properties and lists above, in snake case. _reached_ is the highest init level, and valid only if _reached\_any_ is true. _syncing_ means that missing participants of reached levels are being started. _nodes[].problem_ is the problem that _why_ describes. _notifications_ has the lists _registrations_ and _pending_ for reconnect and node-change, if there are any; *cssc status --json* merges them.
+*cssc-json*(5) lists the fields and types of _GetStatus_. Keys are only ever added. Most fields are the properties and lists above, in snake case. _reached_ is the highest init level, and valid only if _reached\_any_ is true. _syncing_ means that missing participants of reached levels are being started. _nodes[].problem_ is the problem that _why_ describes. _notifications_ has the lists _registrations_ and _pending_ for reconnect and node-change, if there are any; *cssc status --json* merges them.
 
 # PROBLEMS
 
@@ -806,7 +824,7 @@ Short names have the prefix _org.freedesktop.DBus.Error_.
 |  component name
 :  128 bytes of letters, digits and @.\_:-
 |  message of Done, reason of ReportHealth
-:  1024 bytes; the rest is truncated, and control characters are replaced
+:  1024 bytes; the rest is truncated, even beyond the limit of a call, and control characters are replaced
 |  reason of an operation
 :  1024 bytes without control characters; line breaks become spaces
 |  options
@@ -816,7 +834,7 @@ Short names have the prefix _org.freedesktop.DBus.Error_.
 |  configuration key
 :  128 bytes
 |  a whole call
-:  16384 bytes; longer reasons of Done and ReportHealth are truncated
+:  16384 bytes
 |  queued calls per connection
 :  1024 calls
 |  queued calls in total

@@ -30,8 +30,7 @@ cssc-drbd, cssc-drbd@.service - replicate a file system between two nodes of a c
 
 cssc-drbd keeps a file system on two nodes, with the DRBD 8.4 of the Linux kernel, and mounts it on the master at level 0. The disk _NAME_
 is the DRBD resource _NAME_, the unit cssc-drbd@_NAME_.service and the in-sync set drbd-_NAME_. The directory beneath the mount is
-immutable. /usr/share/doc/cssc/docs/drbd.md describes the set-up, a handover, the
-guarantees and the limits.
+immutable. /usr/share/doc/cssc/docs/drbd.md describes the set-up, the guarantees and the limits.
 
 # COMMANDS
 
@@ -43,7 +42,8 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 	must be empty, and neither below nor above that of another disk. It prints the token for the other node.
 
 *join*
-	Keeps the second copy on _DEVICE_, and waits until it is in sync. The mount point must be empty. Without *--token* it reads the token from standard input.
+	Keeps the second copy on _DEVICE_, and waits until it is in sync. The mount point must be empty. By default, it reads the token from
+	standard input.
 
 *adopt*
 	Lets the cluster run an existing resource, without a new copy. Stop the other cluster manager, and leave the resource up. Run it first
@@ -143,7 +143,7 @@ it already serves the disk. When you change the host name, also change it after 
 A _[[resource]]_ that uses the files needs _level = 1_, so that it starts after the mount.
 
 A service of another group is refused if its unit depends on the mount, as by *RequiresMountsFor=*, because it could run on the other node.
-The adapter cannot see a path in a service's own configuration, or which address its clients use.
+The program cannot see a path in a service's own configuration.
 
 # A HANDOVER
 
@@ -167,34 +167,29 @@ its services again.
 	The last writes can still be lost if the power or the other disk fails within moments.
 
 *Both nodes lose power*
-	The former master waits 15 s for the other copy, which DRBD may find newer, and then continues alone. DRBD does not wait until the
-	standby's disk has emptied its write cache, so the former standby is not promoted until it has met the other copy. If its disk has
-	no volatile cache ("write through" in /sys/block/\*/queue/write_cache), it too continues after 15 s.
+	The former master waits 15 s for the other copy, which may be newer, and then continues alone. The former standby may have lost its
+	disk's write cache, so it is not promoted until it has met the other copy. If its disk has no volatile cache ("write through" in
+	/sys/block/\*/queue/write_cache), it too continues after 15 s.
 
 *A node was restored, has lost /var/lib/cssc, or has forgotten its cluster*
 	The whole disk is copied from the master, because DRBD does not know which blocks differ. Never resume a snapshot that includes the
-	memory, because DRBD then connects before cssc has noticed the restore. If the node has served before the restore was noticed, see A COPY
-	THAT IS KEPT.
+	memory, because DRBD then connects before cssc has noticed the restore.
 
 *The in-sync set is lost or deleted*
 	A new master does not mount the disk, because the other copy may be newer. To continue with its copy, run
 	*cssc failover --last-resort* there, which accepts a loss of data.
 
-*You accept a loss of data*
-	If the other node has served alone, its copy is kept when it returns; see A COPY THAT IS KEPT.
-
 # A COPY THAT IS KEPT
 
 A standby is not overwritten if it may have acknowledged writes that the master lacks. That happens when both nodes have served alone, as
-after an accepted loss of data, or when a restored node has become master. The standby stays out of sync, and *cssc status* gives the
-reason. To save its data, run there:
+after an accepted loss of data, or when a restored node has become master. To save its data, run there:
 
 	# *systemctl stop cssc-drbd@data*++
 # *cp* _DEVICE_ */backup/data.img*++
 # *systemctl start cssc-drbd@data*
 
-Mount the image to take the files that you need. Then remove the file that *cssc status* names, on the node that it names. The master then
-overwrites the standby.
+Mount the image to take the files that you need. To let the master overwrite the standby, remove the file that *cssc status* names, on the
+node that it names.
 
 # A DISK THAT HAS FAILED
 
@@ -212,7 +207,7 @@ watchdog, so that the node reboots.
 # EXIT STATUS
 
 *0*
-	The command has succeeded, or systemd has stopped the program.
+	Success, or stopped by systemd.
 
 *1*
 	The command has failed or was refused.
@@ -239,13 +234,13 @@ watchdog, so that the node reboots.
 	The mark of a disk that has failed.
 
 /var/lib/cssc-drbd/_NAME_.unflushed
-	The mark of a standby that has lost power, and may have lost its write cache. Delete it to continue without the other copy.
+	The mark of a standby that has lost power. Delete it to continue without the other copy.
 
 /var/lib/cssc-drbd/_NAME_.unshared
-	The mark of a node that has served alone, until the other has caught up. Delete it on a standby to let the master overwrite that copy.
+	The mark of a node that has served alone, until the other has caught up.
 
 /var/lib/cssc-drbd/_NAME_.keep-peer
-	The mark of a restored master. Delete it to let this node overwrite the other copy.
+	The mark of a restored master, which keeps it from overwriting the other copy.
 
 /var/lib/cssc-drbd/_NAME_.voter
 	The identity of the node's state in /var/lib/cssc, by whose change a restore is noticed. Keep this file when you delete that directory.

@@ -12,9 +12,8 @@ cssc-guard.service
 
 # DESCRIPTION
 
-The agent stops the master's services before its lease ends. The guard does so if the agent cannot, because it was killed, stopped, or
-starved of CPU time. It runs on every eligible node of a cluster of several nodes. Half a
-kill margin before the end of the lease, it
+The agent stops the master's services before its lease ends. The guard does so if the agent cannot. It runs on every eligible node of a
+cluster of several nodes. Half a kill margin before the end of the lease, it
 
 . keeps systemd from starting units of the master;
 . kills the units of the master's targets, those that stop with them, and those that their sockets, timers and paths have started;
@@ -35,13 +34,11 @@ starting it. The next master does not wait until the guard has detected that, ev
 # HARDWARE WATCHDOG
 
 With *watchdog* in *cssc.toml*(5), the guard arms that device while the node is master. It feeds it only while the lease is valid, or while
-no unit of the master runs or can start.
-*Stopping agent and guard on a master therefore resets the node*, but a restart of the guard does not. The set-up is in
-/usr/share/doc/cssc/docs/fencing.md.
+no unit of the master runs or can start. *Stopping agent and guard on a master therefore resets the node*, but a restart of the guard does
+not. _fencing.md_ has the set-up.
 
-The guard refuses a device that systemd would use, as it does by default for a reboot, or that may not reset the machine in time.
-*cssc status* on the node and *cssc doctor* report such a device. The node can still become master, but the next master then needs another
-proof that this node has stopped.
+*cssc status* and *cssc doctor* report a device that the guard refuses. The node can still become master, but the next master then needs
+another proof that this node has stopped.
 
 ## Faults of the device
 
@@ -49,7 +46,7 @@ proof that this node has stopped.
 	Load the driver, or correct *watchdog*. ipmi_watchdog provides only /dev/watchdog, and only if you blacklist the other drivers in
 	/etc/modprobe.d.
 
-*systemd or another program uses the device.*
+*systemd or another program uses the device, or would in a reboot.*
 	Turn off systemd's use of the watchdog, or set WatchdogDevice= to a second watchdog. Stop a program such as *watchdog* or *sbd*.
 
 *The driver refuses or changes the timeout, or keeps a pretimeout.*
@@ -67,11 +64,10 @@ proof that this node has stopped.
 ## Resets
 
 After a lost lease, the machine is reset if a unit of the master still runs or is mounted. It is also reset if systemd does not answer,
-because the guard then cannot tell. The next master calculates its wait from the timeout that the driver reports. The wait ends early if the
-old master reports that it has stopped.
+because the guard then cannot tell. The next master calculates its wait from the timeout that the driver reports.
 
-The guard clears a pretimeout, such as that of hpwdt, because the pretimeout would panic the kernel early. A reset therefore leaves no crash
-dump. If the pretimeout cannot be cleared, the units have that much less time to stop.
+The guard clears a pretimeout, such as that of hpwdt, which would panic the kernel early. So a reset leaves no crash dump. If the pretimeout
+cannot be cleared, the units have that much less time to stop.
 
 A dead shared disk would reset one master after the other. So after two resets in a row, a node counts as unhealthy for 10 minutes, and is
 elected only if no other node is better. That time doubles with each further reset, up to 24 hours. A master's loss of power looks the same,
@@ -85,7 +81,7 @@ soft_noboot=1. The guard cannot detect these cases.
 
 # WHAT IS NOT GUARANTEED
 
-*cssc-safety*(7) has the general limits, such as paused machines and processes outside the control groups. In addition:
+Beside the limits in *cssc-safety*(7):
 
 - The guard learns of a new unit after about 200 ms, later on a slow machine, and not while systemd does not answer.
 - The guard stops at most 4096 units; *cssc verify* warns if there are more.
@@ -126,7 +122,7 @@ soft_noboot=1. The guard cannot detect these cases.
 # FILES
 
 /run/cssc/lease, /run/cssc/primaries
-	The lease, and the services that callbacks may have made primary. Both are written by *cssc-agent*(8).
+	The lease, and the services that callbacks may have made primary.
 
 # DIAGNOSTICS
 

@@ -25,17 +25,17 @@ cssc-postgresql, cssc-postgresql.service, cssc-postgresql-spare.service - run Po
 # DESCRIPTION
 
 cssc-postgresql runs the primary of one PostgreSQL database cluster on the master, and a standby on each other eligible node. It keeps the
-in-sync set of the component _postgresql_. It needs PostgreSQL 15 or later, with the system user and
-superuser _postgres_. /usr/share/doc/cssc/docs/postgresql.md describes the set-up and the guarantees.
+in-sync set _postgresql_, and needs PostgreSQL 15 or later, with the system user and superuser _postgres_.
+/usr/share/doc/cssc/docs/postgresql.md describes the set-up and the guarantees.
 
 # COMMANDS
 
 All commands need root. *init*, *join* and *leave* can be repeated after an interruption.
 
 *init*
-	Lets the cluster run the database of this node, which must be the master. It creates the in-sync set, stops and disables the
-	server of the distribution or of the script pg-cssc, and starts it again in cssc-postgresql.service. Stop and disable any other
-	server first. It prints the token for the standbys.
+	Lets the cluster run the database of this node, which must be the master. It stops and disables the server of the distribution or of the
+	script pg-cssc, and starts it again in cssc-postgresql.service. Stop and disable any other server first. It prints the token for the
+	standbys.
 
 *join*
 	Runs a standby on this node, and waits until that is in sync. It changes nothing unless the primary accepts the token. A standby
@@ -50,7 +50,7 @@ All commands need root. *init*, *join* and *leave* can be repeated after an inte
 
 *adopt*
 	Continues with data that you have restored or upgraded on the master, while its unit was stopped. This node becomes the only one in
-	sync, and each standby makes a new copy. /usr/share/doc/cssc/docs/postgresql-backups.md has both procedures.
+	sync, and each standby makes a new copy. See _postgresql-backups.md_.
 
 *copy*
 	Replaces the data of this standby by a new copy, and waits until it is in sync. The old data are deleted when that is complete,
@@ -64,8 +64,7 @@ All commands need root. *init*, *join* and *leave* can be repeated after an inte
 	Debian also for postgresql.service.
 
 *serve*
-	Runs the server. Only the two units can run this command: cssc-postgresql.service on the master and the vice, and
-	cssc-postgresql-spare.service, with *--spare*, on the other nodes.
+	Only for cssc-postgresql.service on the master and the vice, and cssc-postgresql-spare.service on the other nodes.
 
 # OPTIONS
 
@@ -101,10 +100,10 @@ For *init*:
 For *join*:
 
 *--token* _TOKEN_
-	What *init* has printed. With *-* or without this option, *join* reads it from standard input.
+	What *init* has printed. By default or with *-*, it is read from standard input.
 
 *--excluded*, *--max-read-lag* _TIME_
-	The values of *excluded* and *max_read_lag*, see below. A repeated *join* keeps those that it does not name.
+	The values of these keys. A repeated *join* keeps those that it does not name.
 
 Without a command, *--help* lists the commands and *--version* prints the version.
 
@@ -114,8 +113,8 @@ Without a command, *--help* lists the commands and *--version* prints the versio
 A change takes effect when the unit restarts.
 
 *mode*
-	_synchronous_ (default): commits wait for all standbys in the set, and continue alone without them. _strict_: no commit is
-	acknowledged unless a standby has it. _asynchronous_: commits wait for no standby.
+	_synchronous_ (default): commits wait for all standbys in the set, if there are any. _strict_: no commit is acknowledged unless a
+	standby has it. _asynchronous_: commits wait for no standby.
 
 *max_lag*
 	The lag in bytes beyond which an asynchronous standby leaves the set. Default: 16777216.
@@ -217,14 +216,13 @@ servers are in sync.
 	under remote_apply. A switchover to a standby whose replay is 5 s behind is refused, because clients would wait for that replay.
 
 *An asynchronous standby lags*
-	The standby leaves the set when its lag exceeds *max_lag*, or when it stays *standby_timeout* behind another one in the set.
-	A failover can lose more than *max_lag*, because the lag is measured only five times a second, and a master without a quorum cannot
-	change the set.
+	The standby leaves the set when its lag exceeds *max_lag*, or when it stays *standby_timeout* behind another one in the set. A failover
+	can lose more, because the lag is measured only five times a second, and a master without a quorum cannot change the set.
 
 *The master shuts down, or its unit is stopped*
-	The primary sends its whole log to the standbys in the set, however slow the link is. One that has not confirmed the end 5 s after
-	that leaves the set, so it is not promoted. This holds in every mode. If the primary does not stop and is killed, an asynchronous
-	standby stays in the set if it has all the log on the primary's disk.
+	No mode loses a transaction: the primary sends its whole log to the standbys in the set, however slow the link is. One that has not
+	confirmed the end 5 s later leaves the set. If the primary does not stop and is killed, an asynchronous standby stays in the set if it
+	has all the log on the primary's disk.
 
 *The primary crashes*
 	The server is restarted. After a second failure within a minute, or if the data are gone, cssc fails over.
@@ -235,9 +233,9 @@ servers are in sync.
 	tablespace stops until you create it, so create that directory on all servers first.
 
 *The server would not start again*
-	A trial start finds an error in a file, a missing library or an unreadable TLS key within 30 s. The running server keeps its last
-	valid settings, and can still take over from a lost master. A switchover to it is refused. A switchover is also refused if the
-	standby lacks the locale of a database.
+	A trial start finds an error in a file, a missing library or an unreadable TLS key within 30 s. The running server keeps its last valid
+	settings, and can still take over from a lost master. A switchover to it is refused, as is one to a standby that lacks the locale of a
+	database.
 
 *config.toml cannot be read*
 	The node is unhealthy until you have repaired the file.
@@ -253,8 +251,8 @@ servers are in sync.
 	*cssc failover --accept-data-loss*. Take what you need from that directory, and delete it yourself.
 
 *The in-sync set is lost*
-	A cluster that was founded anew, as by *cssc voter reset*, does not know which node has the newest data, so no primary starts.
-	*cssc failover --last-resort* chooses the data of the node on which you run it. The other servers keep theirs, and make a new copy.
+	After *cssc voter reset*, for example, nobody knows which data are the newest, so no primary starts. *cssc failover --last-resort*
+	chooses the data of the node on which you run it. The other servers keep theirs, and make a new copy.
 
 *A standby returns*
 	The standby catches up from its replication slot, which keeps up to max_slot_wal_keep_size. So that it cannot fill the primary's
@@ -272,22 +270,20 @@ servers are in sync.
 
 # SLOW AND HUNG SERVERS
 
-The primary commits a record once a second. Every 2 s, the program also sets the time of a directory and reads a block, past the cache, on
-each file system of the data. If either has not succeeded for *hang_timeout*, the node is unhealthy, whether the server hangs, recovers
-or waits for its disk. No timer ends a server that is still working, because a kill would only add a recovery to the wait:
+If a test commit, or a test of a file system of the data, has not succeeded for *hang_timeout*, the node is unhealthy. No timer ends a
+server that is still working, because a kill would only add a recovery to the wait:
 
 - If a standby in sync takes over, the primary is killed. This is a failover, so the asynchronous mode loses the lag.
 - If no standby takes over, a slow server is reported and left alone.
-- A slow shutdown may take any time. After *hang_timeout*, the status suggests the command that ends it.
+- A slow shutdown has no time limit, unless you give both units a *TimeoutStopSec=*. After *hang_timeout*, the status suggests the command
+  that ends it.
 
-PostgreSQL stops waiting for its last standby only when its checkpointer is free. So if that standby leaves during a long checkpoint,
-commits wait until the checkpoint ends, and the status reports an outage.
+If the last standby leaves during a long checkpoint, PostgreSQL lets commits wait until the checkpoint ends, and the status reports an
+outage.
 
-A lock on a system catalog, as during *vacuumdb --all --full*, is not an outage, because other sessions can still commit. With
-update_process_title = off, the lock can count as a hang.
+A lock on a system catalog, as during *vacuumdb --all --full*, can count as a hang only with update_process_title = off.
 
-While a killed process waits for a dead disk, cssc-postgresql-killed.scope exists. The node stays unhealthy and does not touch its data
-until the disk has answered, or until a reboot.
+While a killed process waits for a dead disk, in cssc-postgresql-killed.scope, the node stays unhealthy and does not touch its data.
 
 # READERS
 
@@ -306,9 +302,9 @@ A stale vice can still take over while it is in sync. So it stays vice, and its 
 
 # ARCHIVING
 
-Only a primary archives, and only its own log files. So a former primary copies its unarchived files to _DIRECTORY_.archive, and runs
-archive_command for them as a standby. *cssc insync list* shows how many files wait. *cssc status --check* fails while the command fails, or
-takes more than 30 s for one file. A switchover to such a standby is refused, unless the primary cannot archive either.
+Only a primary archives, and only its own log files. So a former primary archives its remaining files as a standby, from
+_DIRECTORY_.archive. *cssc insync list* shows how many files wait. *cssc status --check* fails while the command fails, or takes more than
+30 s for one file. A switchover to such a standby is refused, unless the primary cannot archive either.
 
 - A switchover gives the command up to 5 s to finish its present file, while clients are still served. The shutdown then kills a command
   that has run for 10 s.
@@ -336,9 +332,9 @@ continues by itself if the unit runs; otherwise repeat *adopt*.
 	requires it. If the nodes differ in *mode*, the primary's value applies.
 
 *TLS*
-	A hostnossl rule in pg_hba.conf does not force replication to use TLS, because the program's own rules precede yours. Set *sslmode*.
-	To turn TLS on, give each server a certificate, set ssl = on in postgresql.conf, and run *cssc-postgresql reload*. Then restart
-	cssc-postgresql.service on one standby at a time, so that it connects again.
+	Only *sslmode* forces replication to use TLS, because the program's own rules in pg_hba.conf precede yours. To turn TLS on, give each
+	server a certificate, set ssl = on in postgresql.conf, and run *cssc-postgresql reload*. Then restart cssc-postgresql.service on one
+	standby at a time, so that it connects again.
 
 *A new copy*
 	The old data stay in _DIRECTORY_.old-_TIME_ until the copy is complete. While a rewind or a copy is unfinished, the node has no
@@ -361,14 +357,13 @@ continues by itself if the unit runs; otherwise repeat *adopt*.
 	manual.
 
 *RPM distributions*
-	*init* and *join* disable the distribution's unit. A standby needs no initdb. It gets the primary's configuration with each copy or
-	rewind, because those files are in the data directory. This is tested with those units on Debian, and not with SELinux.
+	A standby needs no initdb. It gets the primary's configuration with each copy or rewind, because those files are in the data directory.
+	This is tested with those units on Debian, and not with SELinux.
 
 # LIMITS
 
-- A failover keeps a commit only if that commit has waited for the standbys. A commit with synchronous_commit below on is not protected. The
-  status shows that setting for the server, a role or a database, but cannot see it in one session. A commit whose wait the client cancels
-  is not protected either, and gets a warning instead of an error. A switchover keeps all these commits.
+- A failover, unlike a switchover, can lose a commit with synchronous_commit below on. The status shows that setting unless a session has
+  made it. A commit whose wait the client cancels is unprotected too, and gets only a warning.
 - Do not change synchronous_standby_names. The program undoes the change, but commits are unprotected until it has.
 - A standby removes all other nodes from the set before its promotion, so that no two nodes begin the same timeline. If it is lost before a
   standby has caught up, or cannot replay its log, the cluster waits for it. That also holds in the strict mode, and with a third server.
@@ -382,7 +377,7 @@ continues by itself if the unit runs; otherwise repeat *adopt*.
 # EXIT STATUS
 
 *0*
-	The command has succeeded, or systemd has stopped the program.
+	Success, or stopped by systemd.
 
 *1*
 	The command has failed or was refused.
@@ -404,7 +399,7 @@ in a drop-in of both units.
 	Makes the agent restart the unit at each demote.
 
 /etc/systemd/system/cssc-postgresql\*.service.d/50-group.conf
-	Makes *systemctl enable* link the units to the targets of their group.
+	Links the units to their group.
 
 /etc/systemd/system/cssc-postgresql\*.service.d/50-mounts.conf
 	Makes the units wait for the file systems that held the data at *init* or *join*. Add later ones with *RequiresMountsFor=*.
@@ -413,7 +408,7 @@ in a drop-in of both units.
 	*Environment=* and *EnvironmentFile=* of the distribution's unit at *init* or *join*.
 
 /var/lib/cssc-postgresql/record.json
-	Where the data came from, and whether a rewind or a copy is unfinished.
+	The origin of the data, and an unfinished rewind or copy.
 
 /var/lib/cssc-postgresql/primary.json
 	The settings and rules of the last primary that this standby has followed.
@@ -427,19 +422,12 @@ in a drop-in of both units.
 
 # DIAGNOSTICS
 
-*journalctl -u 'cssc-postgresql\*'* shows the server's log, and each decision of the program with its reason.
-
-The units set no time limit for a stop. To set one, give both a drop-in with *TimeoutStopSec=*.
+*journalctl -u 'cssc-postgresql\*'* shows the server's log, and each decision of the program.
 
 # EXAMPLES
 
 To change the password of the role _cssc_, write the new one to /etc/cssc-postgresql/password on all servers, and restart their
 units. Earlier tokens are then invalid.
-
-To end the replication, and run the database on the master n1 alone:
-
-	n2# *cssc-postgresql leave*++
-n1# *cssc-postgresql leave*
 
 If the in-sync set was deleted by mistake, disable both units on all servers, and repeat *init* and *join*.
 

@@ -18,55 +18,48 @@ one for pairs, and *SIZE OF THE CLUSTER* the other. cssc still gives each unit t
 
 Beyond that, cssc does what it can. Under several faults at once, a service may be down although some node could run it.
 
-The promise rests on these assumptions; *WHAT IS NOT GUARANTEED* says what happens without each.
+The promise assumes the following, and *WHAT IS NOT GUARANTEED* has the details.
 
 - Clocks run at the right rate, and disks keep what they have confirmed.
-- A sole voter does not crash while it cannot write to its disk. It may otherwise use a term again; see *The term*.
-- A node that is rolled back to a snapshot reaches another node that has seen its later work, before it votes or leads. A witness does not
-  count for that. No clone runs beside its original.
-- No other cluster manager takes the master's addresses. If a backup brings back the one from before a migration, the agent stops it when it
-  reaches another node.
+- A sole voter does not crash while it cannot write to its disk.
+- A restored node reaches another node that has seen its later work, before it votes or leads. No clone runs beside its original.
+- No other cluster manager takes the master's addresses. The agent stops one that a backup brings back, as soon as it reaches another node.
 - What an operator or a fence device states about a machine is true.
-- The master's work runs in its units or in system services with a _demote_ callback, and ends when they are killed. Shared disks and
-  resources that work outside their units turn *require_stopped* on. Set it for other work that may not end.
+- The master's work runs in its units or in system services with a _demote_ callback, and ends when they are killed. Other work needs
+  *require_stopped*.
 - A service with data acknowledges only what its standbys have, and a service that can hang has a check.
 - Only the nodes have the cluster's key.
-- With *two_node = "available"*, the clients' network does not separate the nodes.
+- With *two_node = "available"*, the clients' network does not separate the nodes. Otherwise *both are master*.
 
 # DESCRIPTION
 
-The guarantee: *at any moment at most one node acts as master*. Acting as master means running the units that
-cssc-master-\*.target and cssc-master.target want, and the services in them from _init_ or _promote_ until _demote_. The guarantee needs no
-setup. It holds while nodes fail and return, while links are cut, and while *cssc apply* changes nodes or settings. Only *two_node =
-"available"* weakens it: two nodes then have *two masters while the clients' network separates them*.
+The guarantee: *at any moment at most one node acts as master*. Acting as master means running the units that cssc-master-\*.target and
+cssc-master.target want, and the services in them from _init_ or _promote_ until _demote_. Under the assumptions above, this needs no setup,
+and also holds while *cssc apply* changes nodes or settings.
 
-The guarantee includes a system service that callbacks make primary: it counts as a unit of the master until all its _demote_ callbacks have
-succeeded. If the lease ends first, or the demote continues without one of them, the service is ended, and starts again as a standby.
+A system service that callbacks make primary counts as a unit of the master until all its _demote_ callbacks have succeeded. If the lease
+ends first, or the demote continues without one of them, the service is ended, and starts again as a standby.
 
-The guarantee rests on two rules. A master acts only during its *lease*, so one that loses the majority stops serving, even if it is
-healthy. Whatever outlasts a lease ends by the *retirement* of that voter. _internals/voters.md_ under /usr/share/doc/cssc/docs has the
-protocol and its proof.
+The guarantee rests on two rules. A master acts only during its *lease*, and whatever outlasts a lease ends by the *retirement* of that
+voter. _internals/voters.md_ under /usr/share/doc/cssc/docs has the protocol and its proof.
 
 The exception by default is *a stop that outlasts a lost lease on an unreachable node*: the next master starts when the lease has ended.
 With *require_stopped*, which a shared disk turns on, it waits for the retirement instead.
 
 Each _[[group]]_ has its own master, voters and lease, and this page applies to each of them. *cssc apply* gives a service, an address or a
-disk to another group only when no node can still have it in the former one. Links cannot give a unit to two groups, but its unlisted
-dependencies can run twice; see *cssc-units*(7). An in-sync set belongs to one group, so keep the services and the address of replicated
-data in the group of that data.
-
-Only a command or *cssc apply* asks all nodes before such a move, so *cssc reload* refuses it, and the next boot restores the agreed file.
+disk to another group only when no node can still have it in the former one. *cssc reload* does not ask the other nodes, so it refuses such
+a move, and the next boot restores the agreed file. A unit that is only attached or enabled belongs to the group of its target. Links cannot
+give it to two groups, but its unlisted dependencies can run twice. Keep the services and the address of replicated data in the group of
+their in-sync set.
 
 If a group cannot stop a unit, a lock or an unforced shutdown of the node fails, and *cssc log* shows the unit. The other groups can then
 use the node again, so that one stuck unit does not take the node from all groups.
-
-A unit that is only attached or enabled for a target belongs to the group of that target.
 
 # THE LEASE
 
 A lease is the time for which a master may act without a new answer from a majority of the voters. Each voter that answers *promises* to
 support no other node for that long. A late, lost, duplicated or reordered message can cost a master its role, but never produces two
-masters. The clocks need not show the same time; each only has to run at the right *rate*.
+masters. The clocks need not show the same time.
 
 ## The profiles
 
@@ -125,18 +118,17 @@ The settings can change while the cluster runs; a longer lease that was already 
 
 ## Restarts and pauses
 
-A voter is its file in /var/lib/cssc, not its name: a node that has lost that file has no vote until the master adds it. A planned restart of
-the agent gets _restart_grace_, and a takeover waits that long if the node fails meanwhile.
-*cssc pause* is a long lease, and adds no condition to the guarantee.
+A node that has lost its file in /var/lib/cssc has no vote until the master adds it. A planned restart of the agent gets _restart_grace_,
+and a takeover waits that long if the node fails meanwhile. *cssc pause* is a long lease.
 
 ## The term
 
 Every mastership has a number, the term, which is higher than all before it, with the exceptions below. Use it as a *fencing token*: send it
-with every write, and let the storage refuse a lower term than it has seen. Asking for the master before a write is not enough. The token is
-the only protection that also holds in the cases under *WHAT IS NOT GUARANTEED*.
+with every write, and let the storage refuse a lower term than it has seen. Unlike asking for the master before a write, that also protects
+in the cases under *WHAT IS NOT GUARANTEED*.
 
-A sole voter also serves if it cannot write to its disk. After a crash, it may then use the terms of that time again, so the term can
-fall. Storage that checks the term refuses it until the term has risen again.
+A sole voter also serves if it cannot write to its disk. After a crash, its term can then fall, and storage that checks the term refuses it
+until the term has risen again.
 
 Store terms in 64 bits. *cssc failover --fenced*, *cssc voter reset* and a takeover with _available_ take the new term from the wall clock, so it rises even across
 nodes without contact, if two of them are further apart than the difference of the clocks plus 2 s.
@@ -144,17 +136,16 @@ nodes without contact, if two of them are further apart than the difference of t
 # RETIREMENT
 
 Four things do not end with a lease: the mastership of two nodes, a pause, the vice's permission to fence, and a service that does not stop.
-They end when their voter is *retired*: it is known to act in no term up to the present one. The node may return and be elected again.
-Being unreachable does not retire a voter, because it may still run behind a broken link. A voter is retired by its own report that it has
-stopped, by a confirmed power-off, by an operator, or, for *require_stopped*, by its watchdog. With _two_node = "available"_, a vacant
-address also counts.
+They end when their voter is *retired*: it is known to act in no term up to the present one. The node may return and be elected again. An
+unreachable voter may still run, so a voter is retired only by its own report that it has stopped, by a confirmed power-off, by an operator,
+or, for *require_stopped*, by its watchdog. With _two_node = "available"_, a vacant address also counts.
 
 ## Who is powered off
 
 Only a node that could be master uses a _[[fence]]_ entry, and never in a pause. Its target is one of these:
 
-- *An unreachable master of two*, with *two_node = "fence"*. Only the vice has the permission to fence. The permission ends when the vice
-  reboots, or when _window_ has passed since their last contact.
+- *An unreachable master of two*, with *two_node = "fence"*. Only the vice has the permission to fence, which ends when it reboots, or when
+  _window_ has passed since their last contact.
 - *The other node of two*, if it becomes unreachable during a handover. The last master of the two waits until that node can no longer do
   the same, at most twice _window_, unless a device reports that it is off already.
 - *A master that cannot stop*, 10 s after a stop has timed out, unless it serves again.
@@ -169,27 +160,23 @@ strip of a physical machine switches it on. A hypervisor, or a fence agent that 
 
 ## Waiting for the last master
 
-With *require_stopped*, set or by default, a new master starts nothing until the *last active node* is retired. That is the last machine that was
-allowed to start the master's units. The setting takes effect when the running master has recorded itself as the last active node. *cssc
-status* reports that, and each wait with the command that ends it.
+With *require_stopped*, a new master starts nothing until the *last active node* is retired. That is the last machine that was allowed to
+start the master's units. The setting takes effect without a restart, when the running master has recorded itself as that node, which
+*cssc status* reports.
 
-- Turning the setting on restarts nothing.
-- A reinstalled or replaced node cannot confirm that its former installation has stopped, and is not powered off. Wait for the watchdog, or
-  run *cssc failover --fenced* with its name. The same applies to a removed node.
+- A reinstalled, replaced or removed node cannot confirm that its former installation has stopped, and is not powered off. Wait for the
+  watchdog, or run *cssc failover --fenced* with its name.
 - While a new master waits, it keeps running the units of its former role. If it has just booted, its _init_ waits too.
 
 ## The operator's confirmation
 
-*cssc failover --fenced* and *cssc voter reset* confirm that voters are off and stay off until they can reach the cluster, or have been
-reinstalled. cssc cannot verify that, and *a wrong confirmation can produce two masters*.
-
-*cssc failover --last-resort* confirms the same for every node that does not answer, and accepts a loss of data.
+*cssc failover --fenced*, *--last-resort* and *cssc voter reset* confirm that voters are off and stay off until they can reach the cluster,
+or have been reinstalled. cssc cannot verify that, and *a wrong confirmation can produce two masters*.
 
 Do not let a script power-cycle the peer and then confirm that it is off. Behind a cut link, each node does so in turn, and both end as
 masters or both off. Add a witness, or set *two_node* to _fence_ or _available_.
 
-To catch a mistake, *cssc failover --fenced* asks the fence devices whether the node has power. If no device answers within 8 s, your
-confirmation counts.
+*--fenced* first asks the fence devices whether the node has power, and believes you if none answers within 8 s.
 
 ## A node that returns
 
@@ -198,7 +185,7 @@ After a boot, a node asks the listed nodes whether it was retired or removed, be
 explain* shows.
 
 It also asks the last 64 removed nodes, since an operator may have taken over on one of them. It waits 2 s for those, and steps down if an
-answer arrives within 35 s, unless its agent has restarted. It does not ask a node that cssc 0.4 or earlier has removed.
+answer arrives within 35 s, unless its agent has restarted.
 
 # CHANGES OF THE CLUSTER
 
@@ -223,7 +210,7 @@ is unknown takes effect on all nodes or on none.
 |  1
 :  1
 :  0
-:  Its own majority. There is no lease.
+:  There is no lease.
 |  2
 :  2
 :  0
@@ -231,11 +218,11 @@ is unknown takes effect on all nodes or on none.
 |  3
 :  2
 :  1
-:  The smallest cluster that fails over without fence devices.
+:  The smallest cluster that fails over by votes alone.
 |  4
 :  3
 :  1
-:  Like three. Survives the loss of two unless one of them is the master.
+:  Survives the loss of two standbys.
 |  5
 :  3
 :  2
@@ -243,7 +230,7 @@ is unknown takes effect on all nodes or on none.
 |  6
 :  4
 :  2
-:  Like five. Survives the loss of three unless one of them is the master.
+:  Survives the loss of three standbys.
 |  7
 :  4
 :  3
@@ -252,11 +239,9 @@ is unknown takes effect on all nodes or on none.
 The master of an even number of voters has two votes. Nodes with vote = false do not affect safety.
 
 "Lost" means off, unreachable, or without its saved votes. A one-way link counts as cut; with *more_addresses*, all common networks must
-fail. Nodes without a majority are headless: services without a role keep running, and no new ones start. They elect a master when a
-majority is back.
+fail. Nodes without a majority are headless: services without a role keep running, and no new ones start.
 
-The third voter may be a tiebreaker: a *cssc-witness*(8), or a voting-only node. It needs a reliable disk and clock, and must not share a
-host or a switch with another voter.
+A *cssc-witness*(8) or a voting-only node needs a reliable disk and clock, and must not share a host or a switch with another voter.
 
 ## Several networks
 
@@ -265,8 +250,8 @@ Services get only the first address of other nodes.
 
 ## Two nodes
 
-The master continues indefinitely without the other node. The other node is headless until the master returns or is retired. A node that
-boots while the other is off does not become master, even if it was before, unless it is the sole voter.
+The master continues indefinitely without the other node, which is headless until the master returns or is retired. A node that boots while
+the other is off does not become master, even if it was before, unless it is the sole voter.
 
 ## Two nodes with two_node = "fence"
 
@@ -301,26 +286,18 @@ After *cssc failover --fenced*, the master accepts changes alone until it can re
 
 The limits:
 
-- Both nodes are master while the clients' network separates them and they cannot reach each other. A network that no longer passes the
-  probe has that effect after 35 s.
+- A network that no longer passes the probe gives two masters after 35 s, if the nodes cannot reach each other.
 - A probe cannot find a master that has not added its address yet, or has lost it. Behind a cut link, the other node may then start its
   services too, until one of them steps down.
 - A master without a running agent cannot step down. Its addresses end after _restart_grace_, one lease later if the agent has crashed or
   hangs, or with a pause. The vice waits as long only if it was told that the agent stops. If the other node was unreachable at that stop,
   the services may still be stopping when it takes over.
-- The node that is listed second steps down if any machine begins to answer for the address while the first node is unreachable. That
-  includes a wrongly configured third machine.
+- The node that is listed second steps down if any machine, even a third one, begins to answer for the address while the first node is
+  unreachable.
 - At most three addresses are probed, beginning with the first of each network.
 - A lock or a resume that only one node has saved can be undone when a split heals.
 - A node that was declared off, and later serves alone, lacks the changes since then. The other node restores its configuration when it
   returns.
-
-# HOW SERVICES ARE STOPPED
-
-*cssc-units*(7) says what happens while a unit of the master does not stop.
-
-An _[[address]]_ ends with the lease even if agent and guard fail, because the kernel removes it. With a lease under 1.8 s, *cssc-address*(8) or
-the guard must do so. An address of the vice is on at most one node, too.
 
 # WHAT IS NOT GUARANTEED
 
@@ -338,20 +315,18 @@ It kills its services at once, but one may complete a write. If the hypervisor a
 the new term. _Do:_ use the term as a fencing token; keep the host's pauses shorter than the lease, or first run *cssc lock*; give the host
 a watchdog.
 
-*A clock whose rate is wrong* by more than _clock_error_permille_. Time services are harmless. The risk is a clock source that is broken or
-that a hypervisor scales wrongly. _Do:_ *cssc doctor* compares the rates.
+*A clock whose rate is wrong* by more than _clock_error_permille_. Time services are harmless, unlike a broken clock source or one that a
+hypervisor scales wrongly. _Do:_ *cssc doctor* compares the rates.
 
 *A service that does not stop.* A process that waits in the kernel for a disk survives SIGKILL, and may later finish its write.
 By default, another node takes over once that node has been unreachable for a lease, and keeps the role when contact returns. A node that
 shuts down keeps its lease only for _shutdown.emergency_ plus _restart_grace_. No node waits for units of the vice.
 _Do:_ set require_stopped = true, or let the storage check the term.
 
-*A mount.* Killing processes does not undo a mount, a volume group or an export. After a lost lease, the unmount may begin late and never
-finish. So such a disk turns *require_stopped* on. If you turn it off and the node is unreachable, the next master may mount
-the same disk meanwhile, which destroys ext4 or XFS; _self_fence_ may come too
-late. Network file systems and local disks are not affected. _Do:_ leave it on. Or let the file system refuse a second mount
-(ext4: *tune2fs -O mmp*), or revoke the old node's
-access at a lower level of _promote_; _sg_persist_ and _mpathpersist_ cannot, because they need Pacemaker.
+*A mount.* Killing processes does not undo a mount, a volume group or an export. Without *require_stopped*, the next master may mount a
+shared disk while an unreachable node still has it, which destroys ext4 or XFS; _self_fence_ may come too late. _Do:_ leave that setting on.
+Or let ext4 refuse a second mount with *tune2fs -O mmp*, which slows the mount after a crash. Or revoke the old node's access at a lower
+level of _promote_; _sg_persist_ and _mpathpersist_ cannot, because they need Pacemaker.
 
 *A stop command that fails.* A failed ExecStop= of a oneshot service fails a planned handover, and the master starts the service again.
 One that a kill has cut short runs again until it succeeds, and the status fails meanwhile.
@@ -362,28 +337,28 @@ or a _[[resource]]_ for anything that outlasts its processes. *cssc* trusts a re
 check the term, or revoke the old node's access in _promote_.
 
 *False evidence.* A fence device may report a power-off that has not happened, or be wired to another machine. A virtual watchdog pauses
-with its machine, and softdog stops with its kernel. A hypervisor calls a suspended machine off, and someone may resume it.
-_Do:_ run *cssc fence test* and *cssc doctor*; fence virtual machines through their hypervisor; discard the saved state of a former master.
+with its machine, and softdog stops with its kernel. A hypervisor calls a suspended machine off. _Do:_ run *cssc fence test* and
+*cssc doctor*; fence virtual machines through their hypervisor; discard the saved state of a former master.
 
 *A power-off of a healthy node.* A power-off cannot be recalled, so it may arrive after the node has recovered, even in a pause. With
-_power_on = false_ that node stays off, and the other one may need an operator.
-Of two nodes, the vice also powers off a healthy master if it reaches only that node's device, or if the master's agent is stopped for longer than
-_restart_grace_. That makes no second master. _Do:_ add a second network; run *cssc pause* before you stop an agent.
+_power_on = false_ that node stays off, and the other one may need an operator. Of two nodes, the vice also powers off a healthy master if
+it reaches only that node's device. _Do:_ add a second network.
 
-*An address that the kernel removes late.* If *cssc-address*(8) and the guard both fail, the address can outlast the lease by 0.7 s. With a
-lease under 1.8 s, a frozen node keeps it for 1.25 s after the last renewal. The next master waits if it can reach the node. A virtual
-machine that resumes may misdirect clients by old ARP answers, until the master's next announcement. Under a lease without an end, as in
-a pair without a witness, a frozen node keeps the address for up to 5.25 s, even if the lease has got an end in the 250 ms before.
+*An address that the kernel removes late.* An _[[address]]_, also of the vice, is on at most one node, and ends with the lease. But if
+*cssc-address*(8) and the guard both fail, it can outlast the lease by 0.7 s. With a lease under 1.8 s, a frozen node keeps it for 1.25 s
+after the last renewal. The next master waits if it can reach the node. A virtual machine that resumes may misdirect clients by old ARP
+answers, until the master's next announcement. Under a lease without an end, as in a pair without a witness, a frozen node keeps the address
+for up to 5.25 s, even if the lease has got an end in the 250 ms before.
 
-*A primary that cssc does not end.* A program with callbacks is not ended in a login session. If its demote has not succeeded, the status
-fails and says that it may still be primary. An optional component, and one without a _demote_ callback, is neither ended nor reported.
-_Do:_ run the primary in the system service that registers its _demote_ callback.
+*A primary that cssc does not end.* A program with callbacks is not ended in a login session. The status fails if its demote has not
+succeeded. An optional component, and one without a _demote_ callback, is neither ended nor reported. _Do:_ run the primary in the system
+service that registers its _demote_ callback.
 
-*Processes outside the master's units.* Only the control groups of the master's units are killed. That excludes
-a user's session, a job on another machine, and what a resource agent starts through systemd, libvirt, a container engine or a
-second *su*. Nothing keeps a user from running a program directly, calling *mount*(8), or masking a unit's condition. A _[[resource]]_ that
-is started by hand can run for two minutes before a probe finds it, and the master does not wait for the probes of unreachable nodes.
-_Do:_ put everything that must end with the role into its targets or its slice, see *cssc-units*(7), and leave it to *cssc*.
+*Processes outside the master's units.* Only the control groups of the master's units are killed. That excludes a user's session, a job on
+another machine, and what a resource agent starts through systemd, libvirt, a container engine or a second *su*. Nothing keeps a user from
+running a program directly, calling *mount*(8), or masking a unit's condition. A _[[resource]]_ that is started by hand can run for two
+minutes before a probe finds it, and the master does not wait for the probes of unreachable nodes. _Do:_ put everything that must end with
+the role into its targets or its slice, see *cssc-units*(7).
 
 *A restore that no node notices.* A node that is restored from a backup or a snapshot, or whose disk loses confirmed writes, has forgotten
 promises and data. It discards its vote, and so leaves the in-sync sets, when it reaches a node that remembers a later save. Until then it
@@ -406,13 +381,11 @@ on any node, eligible or not, and with *insecure = true* every host.
 
 *A stranger at the address of a node.* A node with other keys states its record without authentication. So a host at a listed or removed
 address can keep booted nodes without a master, even after it is gone. It can end a mastership only if the master's agent has never been in
-contact with that node. A node of an unrelated cluster with other keys counts as unreachable, unless it runs 0.5 or earlier.
-_Do:_ run the *cssc failover* that the status suggests.
+contact with that node. A node of an unrelated cluster counts as unreachable. _Do:_ run the *cssc failover* that the status suggests.
 
-*A node before version 0.7.* This page does not hold while such a node is a member. The status reports it as _node-too-old_.
-_Do:_ upgrade that node to 0.7; see _upgrade.md_.
+*A node before version 0.7.* This page does not hold while such a node is a member (_node-too-old_).
 
-*A malicious witness.* *cssc-witness*(8) has a key that can only vote, but it can vote twice. That page also says which restores it notices.
+*A malicious witness.* It can vote twice; see *cssc-witness*(8).
 
 *Agent and guard fail together.* A node takes no role without a running guard, and a master gives up its role after 5 s without one. Until
 then only _demote_ and the agent stop services.
@@ -422,8 +395,8 @@ then only _demote_ and the agent stop services.
 ## No master although most nodes are up
 
 A healthy and connected majority of the listed voters has a master within three leases and six saves of the state file, plus any longer
-promise and the wait after a boot. The cases below are exceptions. *cssc status* names the voters that it waits for. _Do_, unless stated
-otherwise: start those, or make sure that they are off and run *cssc failover --fenced*.
+promise and the wait after a boot. In the cases below, *cssc status* names the voters that it waits for. _Do_, unless stated otherwise:
+start those, or make sure that they are off and run *cssc failover --fenced*.
 
 - Each node of the majority is not eligible, locked or not in sync, or its _promote_ keeps failing. *cssc apply* and *cssc unlock* still
   work.
@@ -450,15 +423,14 @@ _Do:_ make sure that the machine is off or reinstalled, and run *cssc failover -
 A sync of a voter's disk must take at most half of _demote after_: 600 ms by default. Above _demote after_ no election succeeds.
 
 A voter whose disk is read-only or hangs gives no vote, and gets no new role unless _two_node_ is _available_. A full disk has that effect
-only on a copy-on-write file system, such as Btrfs or ZFS. Each node tests its disk once a minute.
-All nodes report _cannot-vote_ if a write fails or hangs for ten
-seconds, and _disk-slow_ after three slow ones in a row.
+only on a copy-on-write file system, such as Btrfs or ZFS. Each node tests its disk once a minute, and reports _cannot-vote_ if a write
+fails or hangs for ten seconds, and _disk-slow_ after three slow ones in a row.
 
 ## Delays, and failures that cause no takeover
 
 - A unit of the vice that does not stop delays that node's takeover until the timeout of its level.
 - systemd does not restart the agent while a unit with After=cssc-agent.service is stopping. _Do:_ give such units a short TimeoutStopSec=.
-- A service hangs, or the master loses the route to its clients, and no _[[check]]_ covers that. _Do:_ add a check.
+- Only a _[[check]]_ notices that a service hangs, or that the master has lost the route to its clients.
 
 # EXAMPLES
 

@@ -13,21 +13,21 @@ cssc-witness, cssc-witness.service - a tiebreaker for clusters of which this mac
 
 # DESCRIPTION
 
-A witness gives two nodes a third vote, like Corosync's quorum device. Unlike a voting-only node, it lacks the cluster's key. It needs neither
-root nor systemd, and votes for any number of clusters on one TCP port. It opens no connection.
+A witness gives two nodes a third vote, like Corosync's quorum device. It needs neither root nor systemd, and votes for any number of
+clusters on one TCP port. It opens no connection.
 
-It votes in every group of a cluster, with the same token. A group can be added only while the witness answers.
+It votes in every group of a cluster, so a group can be added only while it answers.
 
 Do not run it on a node, or on the host of one. It needs a disk that keeps what it has synced.
 
 # COMMANDS
 
 *serve*
-	Votes for the clusters in _DIR_ until SIGTERM or SIGINT, and logs to standard error. Only one process can serve a directory.
+	Votes for the clusters in _DIR_, and logs to standard error. Only one process can serve a directory.
 
 *add*
-	Stores the token that *cssc witness add* or *cssc witness token* has printed on a node. A running server uses it with the next
-	connection. For a cluster that it knows, it replaces the key and keeps the vote.
+	Stores a token of *cssc witness add* or *cssc witness token*, also while the server runs. For a cluster that it knows, it replaces the
+	key and keeps the vote.
 
 *list*
 	Shows the name and the ID of each cluster, the last master with its term, and when a node was last connected, to within a minute.
@@ -44,7 +44,7 @@ Root runs each command as the owner of _DIR_.
 	The state directory, by default /var/lib/cssc-witness. *serve* and *add* create it.
 
 *--listen* _ADDRESS_
-	The address and port, by default :7948, which means all addresses.
+	By default :7948, which means all addresses.
 
 *--token* _TOKEN_
 	With *-*, the token is read from standard input, or from a prompt on a terminal.
@@ -54,8 +54,8 @@ Root runs each command as the owner of _DIR_.
 
 # FAULTS
 
-The witness must save a vote before it casts it. While its disk is full or slow, it therefore keeps answering the present master, but no
-node can take over. A master that steps down before the fault is noticed is not elected again.
+While its disk is full or slow, the witness keeps answering the present master, but cannot save a vote, so no node can take over. A master
+that steps down before the fault is noticed is not elected again.
 
 While the vice is lost, the master depends on the witness. If the vice is off, *cssc failover --fenced* _VICE_ on the master ends that
 dependence until the vice returns.
@@ -80,10 +80,8 @@ A malicious witness *can* still break every promise of a voter:
 - It can refuse to vote, so that no node takes over, and a master without the other node stops.
 - It can end a pause early, and delay the address of the vice by up to an hour after a takeover.
 
-To make the token of a witness worthless, run *cssc witness replace* or *cssc witness remove*.
-
-*cssc keys rotate* also replaces the key of the witness. One that is off meanwhile gets the new key when it returns. So
-whoever has the old key could pose as the witness until then; after a theft of the key, also run *cssc witness replace*.
+*cssc keys rotate* also replaces the key of the witness, but one that is off accepts a new key only when it returns. Until then a thief of
+the old key could pose as the witness. *cssc witness replace* and *cssc witness remove* revoke the key at once.
 
 # BACKUPS
 
@@ -109,7 +107,7 @@ _DIR_/_ID_/vote@_GROUP_
 # EXIT STATUS
 
 *0*
-	Success, or *serve* has ended by a signal.
+	Success, or *serve* has ended by SIGTERM or SIGINT.
 
 *1*
 	The command has failed.

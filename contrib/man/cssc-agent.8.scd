@@ -9,18 +9,14 @@ the services of a cluster
 
 *cssc-agent* [*--config-dir* _DIR_] [*--state-dir* _DIR_] [*--run-dir* _DIR_] [*--bus* _ADDRESS_]
 
-*cssc-agent* *leave*
-
-*cssc-agent* *outdated*
-
-*cssc-agent* *names*
+*cssc-agent* *leave*|*outdated*|*names*
 
 cssc-agent.service
 
 # DESCRIPTION
 
 One agent runs on each node. The agents elect a master, see *cssc-safety*(7), and run the sequences of levels with their units
-(*cssc-units*(7)) and callbacks (*org.cssc.Agent1*(5)). Operators use *cssc*(1).
+(*cssc-units*(7)) and callbacks (*org.cssc.Agent1*(5)).
 
 ## Start
 
@@ -32,18 +28,16 @@ The service is ready as soon as it answers on the bus; units that must wait for 
 Restarting or upgrading the agent stops no service and changes no role. But a master whose agent stays down loses its lease: after
 _restart_grace_ if the agent was stopped, within one lease if it was killed. *cssc-guard*(8) then ends the services of the role, without a
 _demote_ for callbacks, and the vice takes over. With one or two voters the lease does not end, but with _two_node = "fence"_ the vice
-*powers the master off* after the same time, and with _"available"_ the guard acts at most one lease after _restart_grace_.
-Run *cssc pause* before work on the agent, and *cssc lock* before work on the node.
+*powers the master off* after the same time, and with _"available"_ the guard acts at most one lease after _restart_grace_. Run *cssc pause*
+before work on the agent.
 
 After a stop, the guard first asks systemd to stop the services, all at once. They have 0.3 leases until it kills them, or the time until
-the power-off. On the last node of an _"available"_ pair they have their own stop time.
+the power-off. In an _"available"_ pair whose other node is unreachable or locked, they have their own stop time, unless *self_fence* or
+*watchdog* is set. An agent that starts after the end of its lease kills what is still stopping, so let a long save finish first.
 
 With _two_node = "available"_, *systemctl stop* on the master first switches over. A restart does not, nor a stop in a pause. If the
 switchover is refused, the lease ends after _restart_grace_. In any cluster, *systemctl stop* waits for a _demote_ of the master that is in
 progress, and then up to 5 s for the successor.
-
-The last node of an _"available"_ pair is one whose peer is unreachable or locked. With *self_fence* or *watchdog*, its services do not get
-their own stop time. An agent that starts after the end of its lease kills what is still stopping, so let a long save finish first.
 
 ## Shutdown of the node
 
@@ -54,7 +48,7 @@ Shutdowns that bypass logind, such as *systemctl start reboot.target* or Ctrl-Al
 callbacks, and then systemd stops the units of the levels in reverse order. The network stays until the end. Before systemd 251, root's
 *reboot*, *poweroff* and *shutdown now* bypass logind too, so use *systemctl reboot* or *systemctl poweroff* there.
 
-systemd has queued all its stop jobs by then, and refuses any start. That makes these things impossible in such a shutdown:
+Such a shutdown has these limits, because systemd has already queued its stop jobs:
 
 - No unit can stop between two callbacks. So the master's units still run during the callbacks of shut, and the next master starts later.
 - No unit of a demote or shut level starts, and an agent that ends is not restarted.
@@ -64,9 +58,8 @@ systemd has queued all its stop jobs by then, and refuses any start. That makes 
 
 ## The first election
 
-Without *cssc init*, the first election waits until all nodes have answered, or until *cssc voter reset*.
-
-If the only node with a record of the voters cannot be master, run *cssc voter forget* there.
+Without *cssc init*, the first election waits until all nodes have answered, or until *cssc voter reset*. If the only node with a record of
+the voters cannot be master, run *cssc voter forget* there.
 
 ## A node that returns
 
@@ -75,8 +68,8 @@ elects no master.
 
 ## A restored node
 
-A restored node discards its vote and leaves the in-sync sets, see *cssc-safety*(7). A node with replicated data also counts as restored if
-you copy its files to a new disk, unless you move all nodes together. _operations.md_ has the steps. These cases differ:
+_operations.md_ has the steps, and *cssc-safety*(7) the limits. A node with replicated data also counts as restored if you copy its files to
+a new disk, unless you move all nodes together. These cases differ:
 
 The master of a pair with manual failover
 	There is no master until you run the *cssc failover* that the other node's status suggests. It may need *--accept-data-loss*, because
@@ -131,35 +124,35 @@ after the change and before the next boot, and keep the node's name. Otherwise t
 
 ## Endpoints for load balancers and monitoring
 
-With *[endpoints] listen* in *cssc.toml*(5), the agent answers GET and HEAD over HTTP: 200 for yes, 503 for no. The body has the reason and
-the master, as JSON for clients that accept _application/json_.
+With *[endpoints] listen* in *cssc.toml*(5), the agent answers GET and HEAD over HTTP: 200 if the condition below holds, and otherwise 503.
+The body has the reason and the master, as JSON for clients that accept _application/json_.
 
 */master*
-	Yes: this node's lease is valid at the time of the response, it has completed promote (or init in the role) and not begun demote,
-	all its units run, and none of its checks fails. An optional unit does not count, see *cssc-recovery*(7).
+	This node's lease is valid at the time of the response, it has completed promote (or init in the role) and not begun demote, all its units
+	run, and none of its checks fails. An optional unit does not count, see *cssc-recovery*(7).
 
 */vice*
-	Yes: this node is the vice, promote is complete, all its units run, none of its checks fails, no copy of replicated data on it is too
-	old for readers, and the master is ready.
+	This node is the vice, promote is complete, all its units run, none of its checks fails, no copy of replicated data on it is too old for
+	readers, and the master is ready.
 
 */replica*
-	Yes: this node is not the master, and its replicated services report that their copies are recent enough for readers.
+	This node is not the master, and its replicated services report that their copies are recent enough for readers.
 
 */ready*
-	Yes: /node answers yes, and the master is ready: its units run and none of its checks fails.
+	/node answers 200, and the master is ready: its units run and none of its checks fails.
 
 */node*
-	Yes: init is complete on this node, the units of init and ready run, no check of them or of the node fails, and no
-	shutdown has begun, with any role and with or without a master.
+	Init is complete on this node, the units of init and ready run, no check of them or of the node fails, and no shutdown has begun, with any
+	role and with or without a master.
 
 */live*
-	Yes: the agent has responded within a second. systemd restarts one that hangs.
+	The agent has responded within a second.
 
 */metrics*
 	Metrics for Prometheus, *cssc-metrics*(7).
 
 A check answers for the default group. With *?group=*_NAME_ it answers for that _[[group]]_: 503 while the group does not run on this node,
-and 404 if there is none of that name. Each group has its own terms. /metrics always has all groups.
+and 404 if there is none of that name. Each group has its own terms.
 
 A 200 from /master carries the header _Cssc-Term_. Once you have seen a term, no later request gets a 200 with a lower one. Use the
 answer to route clients, not as a fence, because it may be outdated on arrival.
@@ -174,8 +167,8 @@ of a level starts. *cssc-standalone.service* removes the command's marker, so th
 
 # ALERTS
 
-To avoid duplicates, each node reports its own problems, and the master reports the problems of the cluster. Without a master, the first
-live node of the node table reports them. A node that has just booted waits a minute for the others, which may be booting too.
+Each node reports its own problems, and the master reports the problems of the cluster. Without a master, the first live node of the node
+table reports them. A node that has just booted waits a minute for the others, which may be booting too.
 
 An event can arrive twice. It can be lost if the master fails or hands over just after its own start.
 
@@ -191,8 +184,7 @@ slow disk, so that these arrive once. _group-failed_ is an event only when a gro
 
 # SECURITY
 
-Root on any node is root on every node; _SECURITY.md_ lists who can do what. *cssc node remove* rotates the keys. If only one node is
-left, that happens when another one has joined.
+Root on any node is root on every node; _SECURITY.md_ lists who can do what.
 
 If the first key of the keyring is one that a rotation has dropped, the agent puts the keys in use back at its start, at a reload and at a
 rotation. It keeps them in /var/lib/cssc/keys.json. To load such a keyring all the same, delete that file first.
@@ -205,22 +197,19 @@ Each node logs the user and the node behind a request: *journalctl -u cssc-agent
 
 If polkit does not answer, all users but root are denied. The Python client never triggers a polkit dialog.
 
-A host without the key that reaches the port can read the cluster's identity and term. The ports are not privileged, so a local user can
-occupy one while the agent is stopped, and keep the node out of the cluster.
-
 Both dbus-daemon and dbus-broker work. With dbus-broker, a root process that subscribes to signals and never reads them can fill root's
 quota, which the agent shares.
 
 # OPTIONS
 
 *--config-dir* _DIR_
-	Read the configuration from this directory instead of /etc/cssc.
+	Use this directory instead of /etc/cssc.
 
 *--state-dir* _DIR_
-	Keep persistent state in this directory instead of /var/lib/cssc.
+	Likewise for /var/lib/cssc.
 
 *--run-dir* _DIR_
-	Keep the state of this boot in this directory instead of /run/cssc.
+	Likewise for /run/cssc.
 
 *--bus* _ADDRESS_
 	Use this bus instead of the system bus; for tests.
@@ -228,14 +217,8 @@ quota, which the agent shares.
 *--version*
 	Print the version.
 
-*leave*
-	For *cssc-leave.service*, when it is stopped.
-
-*outdated*
-	For the agent, which runs it to find services with a replaced program. *cssc status* and *cssc doctor* show the result.
-
-*names*
-	For the agent, which runs it during *cssc apply* to find the names that this node lacks. The format of the input is internal.
+*leave*, *outdated*, *names*
+	Internal commands, for *cssc-leave.service* and the agent itself.
 
 # EXIT STATUS
 
@@ -268,9 +251,8 @@ quota, which the agent shares.
 	The state of this boot: levels, runs, registrations, the lease and the loaded configuration.
 
 /var/lib/cssc
-	The votes and the cluster state (_vote.json_, _vote.data_, _vote.spare_), the lock and cluster-wide operations (_state.json_), the history,
-	the log and the marker _standalone_. A damaged file is renamed, reported and never used. For a restore from a backup, see
-	*cssc-safety*(7).
+	The votes and the cluster state (_vote.json_, _vote.data_, _vote.spare_), the lock and cluster-wide operations (_state.json_), the
+	history, the log and the marker _standalone_. A damaged file is renamed, reported and never used.
 
 /usr/lib/systemd/logind.conf.d/zz-cssc.conf
 	Makes logind wait long enough for a shutdown with the default time limits.
@@ -280,9 +262,9 @@ quota, which the agent shares.
 
 # DIAGNOSTICS
 
-Every kind of message has a MESSAGE_ID. *journalctl -x -u cssc-agent* explains what happened, what the cluster does about it,
-and which command helps. Journal fields begin with CSSC_: *journalctl CSSC_COMPONENT=web.service* finds the messages of a
-component, *journalctl CSSC_RUN=7* those of a run, and *journalctl CSSC_GROUP=db* those of a group.
+Every kind of message has a MESSAGE_ID, which *journalctl -x* explains. Journal fields begin with CSSC_:
+*journalctl CSSC_COMPONENT=web.service* finds the messages of a component, *journalctl CSSC_RUN=7* those of a run, and
+*journalctl CSSC_GROUP=db* those of a group.
 
 *systemctl status cssc-agent* shows role, level and master in one line.
 

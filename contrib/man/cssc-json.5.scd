@@ -6,14 +6,12 @@ cssc-json - JSON output of cssc
 
 # DESCRIPTION
 
-With *--json*, *cssc*(1) prints one JSON document. *cssc events*, *cssc watch* and commands that follow
-an operation print one document per line. Later versions may add fields, but never change the meaning
-of an existing one.
+With *--json*, *cssc*(1) prints one JSON document. *cssc events*, *cssc watch* and commands that follow an operation print one document per
+line. Later versions may add fields and kinds, but never change the meaning of an existing one.
 
-Each listing below gives the path and the type of every field; _[]_ marks an array. Fields marked
-_optional_ are omitted when they are empty. An object _like_ another one has its fields.
-Levels are strings: "0", "1", ... or "last". An _instant_ is
-a reading of CLOCK_BOOTTIME in the current boot, in nanoseconds. A _duration_ is in nanoseconds.
+In the listings, _[]_ marks an array. Fields marked _optional_ are omitted when they are empty. An object _like_ another one has its fields.
+Levels are strings: "0", "1", ... or "last". An _instant_ is a reading of CLOCK_BOOTTIME in the current boot, in nanoseconds. A _duration_
+is in nanoseconds.
 
 Scripts should test _kind_, _why\_kind_ and _severity_ rather than texts, which may be reworded.
 *org.cssc.Agent1*(5) lists the kinds under PROBLEMS. In the status, _diagnosis_ has one
@@ -32,10 +30,10 @@ unit does not answer at all. A node is _unproven_ while a check on which clients
 _recovery_ has the steps that this node plans. _decisions_ has them too, with the _rule_ of *cssc-recovery*(7) that decides. It also has the
 steps that a rule forbids (_withheld_), and the last ones that were taken (_taken\_at_). Later versions may add and remove rules.
 
-_guarantee.kind_ says what a takeover needs now: a _majority_, a power-off (_fence_), a vacant address (_available_), proof that the
-last master has stopped (_require-stopped_), or an operator (_hold_). There is no takeover with _single_ and _paused_, and _none_ means that the
-nodes form several clusters. Later versions may add kinds. The field is missing on a node outside the cluster, and on a node without a
-vote beside two voters. _succession.probe_ is _untested_, _works_ or _blind_; the kind is _available_ only with _works_.
+_guarantee.kind_ says what a takeover needs now: a _majority_, a power-off (_fence_), a vacant address (_available_), proof that the last
+master has stopped (_require-stopped_), or an operator (_hold_). There is no takeover with _single_ and _paused_, and _none_ means that the
+nodes form several clusters. The field is missing on a node outside the cluster, and on a node without a vote beside two voters.
+_succession.probe_ is _untested_, _works_ or _blind_; the kind is _available_ only with _works_.
 
 ; schema: status
 ```
@@ -428,12 +426,11 @@ _group_replication_ has the replicas of the others. In the status of a named gro
 
 ## cssc log
 
-*entries* has the oldest first. *kind* is _master_, _no-master_, _two-masters_, _outage_, _serving_, _node-lost_, _node-left_,
-_node-back_, _boot_, _failure_, _recovery_, _missed-call_, _fence_, _in-sync_, _operation_, _configuration_ or _command_; later versions may add kinds.
-*time* is by the clock of the first node in *seen_by*. *operation* is the kind of an operation that has begun.
-*lost* is the master whose loss has caused an election, and *since* the time
-when the services were last known to work. *not_shown* has the nodes that did not answer, and *missing_until* the
-time up to which a node's own entries are lost.
+*entries* has the oldest first. *kind* is _master_, _no-master_, _two-masters_, _outage_, _serving_, _node-lost_, _node-left_, _node-back_,
+_boot_, _failure_, _recovery_, _missed-call_, _fence_, _in-sync_, _operation_, _configuration_ or _command_. *time* is by the clock of the
+first node in *seen_by*. *operation* is the kind of an operation that has begun. *lost* is the master whose loss has caused an election, and
+*since* the time when the services were last known to work. *not_shown* has the nodes that did not answer, and *missing_until* the time up
+to which a node's own entries are lost.
 
 ; schema: log
 ```
@@ -813,7 +810,7 @@ findings[].text                                string
 
 ## cssc doctor
 
-The verdicts are _pass_, _warn_, _fail_ and _skip_; *cssc*(1) lists the checks.
+The checks and verdicts are those of the plain output.
 
 ; schema: doctor
 ```
@@ -894,7 +891,7 @@ unit                                           string
 
 ## cssc fence list, cssc fence check
 
-A list with one entry for each device and each node that would use it (from). *cssc*(1) lists the states.
+A list with one entry for each device and each node that would use it (from).
 
 ; schema: fencelist
 ```

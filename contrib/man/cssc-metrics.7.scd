@@ -48,10 +48,10 @@ do those of gossip, which count all groups, except *cssc_gossip_refused_total* a
 	alone.
 
 *cssc_term*
-	The current mastership term, as known to this node.
+	The term, as known to this node.
 
 *cssc_quorate*
-	Whether a majority of the voters is reachable, 0 or 1.
+	Whether a majority of the voters is reachable.
 
 *cssc_voters*
 	Nodes whose vote counts for the quorum.
@@ -94,11 +94,10 @@ do those of gossip, which count all groups, except *cssc_gossip_refused_total* a
 	Whether init is complete on this node.
 
 *cssc_master_ready*
-	Whether the master, as known to this node, is ready for service: it has started its services,
-	they run, and none of its checks fails. It is also 0 during a switchover.
+	Whether the master, as known to this node, runs its services, and none of its checks fails. It is also 0 during a switchover.
 
 *cssc_problems*
-	Current problems; *cssc status* lists them.
+	Current problems.
 
 *cssc_replica_in_sync*{component,replica}
 	1 if that node is in the in-sync set of the component, 0 if it is not promoted. Every node exports all eligible nodes.
@@ -142,8 +141,7 @@ do those of gossip, which count all groups, except *cssc_gossip_refused_total* a
 	Nodes that are alive and have a fault, including this node.
 
 *cssc_failover_expected*
-	Whether the configuration lets the cluster survive the loss of its master: it has at least two
-	eligible nodes, and three voters or two with _two_node = "fence"_ or _"available"_.
+	Whether the configuration lets the cluster survive the loss of its master; see *status --check* in *cssc*(1).
 
 *cssc_failover_possible*
 	Whether a healthy node would take over if the master were lost now. It is 0 without a master, and
@@ -183,7 +181,7 @@ do those of gossip, which count all groups, except *cssc_gossip_refused_total* a
 # COUNTERS AND HISTOGRAMS
 
 *cssc_transitions_total*
-	Changes of master that this node has seen, no matter which node became master.
+	Changes of master that this node has seen.
 
 *cssc_role_changes_total*{role}
 	How often this node took the role.
@@ -216,9 +214,8 @@ do those of gossip, which count all groups, except *cssc_gossip_refused_total* a
 # CLUSTER NETWORK METRICS
 
 *cssc_peer_messages_total*{result}
-	Vote and lease messages since the agent started: sent, received, unsent (no
-	address, no network, full queue), dropped (the agent did not read them in time), malformed,
-	unlisted, misdirected, impostor (a second machine with the same name), undecryptable.
+	Vote and lease messages: sent, received, unsent (no address, no network, full queue), dropped (the agent did not read them in time),
+	malformed, unlisted, misdirected, impostor (a second machine with the same name), undecryptable.
 
 *cssc_events_dropped_total*
 	Events from other nodes dropped because of a full queue.
@@ -254,7 +251,7 @@ do those of gossip, which count all groups, except *cssc_gossip_refused_total* a
 	Messages in the gossip queues at the last sample: intent, event, query.
 
 *cssc_gossip_health_score*
-	The health of this node as measured by gossip: 0 is healthy; higher values mean a slower node.
+	How slow this node is in gossip; 0 is healthy.
 
 *cssc_gossip_probe_seconds*
 	Histogram of the duration of gossip pings of other nodes.

@@ -14,8 +14,7 @@ The recovery follows five principles:
 . *What no standby can show gets one attempt on each node*, and more only while nobody is served.
 . *Otherwise restart in place*, with growing delays.
 
-This page has the rules by which a node therefore fails over, restarts a unit, or only reports a fault. _failover.md_ under
-/usr/share/doc/cssc/docs teaches them by example. *cssc-safety*(7) covers the loss of a whole node.
+_failover.md_ and _everyday.md_ in /usr/share/doc/cssc/docs have examples. *cssc-safety*(7) covers the loss of a whole node.
 
 *If the failing service or check also runs on a standby, its result there decides.* If it works there now, cssc fails over at once, whatever
 has failed there before. If it works on no other node, the master stays.
@@ -234,8 +233,6 @@ also kills it.
 
 A service with *Type=oneshot* has no limit for its start unless it sets one. If it is optional, the sequence goes on after 90 s and leaves it
 running. A handover always waits for *ExecStop=*, which may undo more than a process.
-
-*start_period* in *cssc.toml*(5) says how long a check may take to pass after a start.
 
 # CHECK STATES
 

@@ -10,11 +10,13 @@ cssc - show and control the services of a cluster
 
 # DESCRIPTION
 
-*cssc* sends requests to the agent of this node, *cssc-agent*(8), over the system bus. Start with *cssc status*: it shows what runs where,
-and any problems with the commands that fix them. The pages named _NAME.md_ below are in /usr/share/doc/cssc/docs.
+*cssc* sends requests to the agent of this node, *cssc-agent*(8), over the system bus. The pages named _NAME.md_ below are in
+/usr/share/doc/cssc/docs.
 
-In a pipe or a file, the output is stable across versions, see *PLAIN OUTPUT*. A command that is blocked for two seconds without visible
-progress says why on standard error, in a line of which only the beginning, "note: waiting for", is stable.
+A command that is blocked for two seconds says why on standard error, in a line of which only the beginning, "note: waiting for", is stable.
+
+A new file to which you redirect *cssc config show*, *cssc import* or *cssc token* loses its permissions for other users, because the output
+may contain passwords.
 
 # OPTIONS
 
@@ -28,7 +30,7 @@ progress says why on standard error, in a line of which only the beginning, "not
 	Print the version.
 
 *--group* _NAME_
-	Select a group, see GROUPS. Default: *CSSC_GROUP*.
+	Select a group, see GROUPS.
 
 *--bus* _ADDRESS_
 	Use this D-Bus address instead of the system bus.
@@ -58,12 +60,11 @@ The help of each command says which of these it takes.
 
 *--force*
 	In an operation on a node, proceed even if no other node can take over, and do not wait for one. In a cluster-wide operation, skip nodes
-	that fail. Other meanings are listed with their commands.
+	that fail.
 
 # SET-UP COMMANDS
 
-These commands need root and no running agent. *init* and *join* can be repeated, also after an interruption; with nothing left to do they
-print "nothing to change" and exit with 0.
+These commands need root and no running agent. *init* and *join* can be repeated, also after an interruption, and then exit with 0.
 
 *cssc init* _CLUSTER_ _NODE_=_ADDRESS_ …
 	Found a cluster, with this machine as its first master: create /etc/cssc/keyring unless it exists, write /etc/cssc/cssc.toml, enable and
@@ -76,8 +77,7 @@ print "nothing to change" and exit with 0.
 	another listed node accepts connections, as in a running cluster.
 
 	*--voting-only* _NODE_, *--witness* _NODE_
-		Give this listed node _eligible = false_. It has the cluster's key, like any node; for a tiebreaker without the key, use
-		*cssc witness add*. Can be repeated.
+		Give this listed node _eligible = false_. Unlike with *cssc witness add*, it has the cluster's key. Can be repeated.
 
 	*--two-node* _MODE_
 		Set *two_node* in *cssc.toml*(5) to _hold_ or _available_. _fence_ needs devices, so set it later with *cssc apply*.
@@ -119,8 +119,7 @@ print "nothing to change" and exit with 0.
 	*Anyone who has it can control the cluster*, until *cssc keys rotate*. cssc never logs it or sends it over the bus.
 
 *cssc import keepalived* [[_NODE_=]_FILE_ ...]
-	Print the translation of keepalived.conf, see _from-keepalived.md_. This changes nothing, and runs no script. The commands are copied
-	with their passwords, so a new file to which you redirect the output loses its permissions for other users.
+	Print the translation of keepalived.conf, see _from-keepalived.md_. This changes nothing, and runs no script.
 
 	The default is the file of every node: the one that keepalived runs with (*-f*), or /etc/keepalived/keepalived.conf.
 	The agents supply the other nodes' files, with their includes and
@@ -145,8 +144,8 @@ print "nothing to change" and exit with 0.
 # CHANGING THE CLUSTER
 
 The commands *add*, *remove*, *replace*, *service stop* and *service start* edit the agreed cssc.toml, keep its comments and its order, and
-apply it with the plan, output and exit status of *cssc apply*. They ask only if the plan stops a node or has a warning other than about a
-check. *cssc.toml*(5) has the defaults of the keys that they set.
+apply it with the plan, output and exit status of *cssc apply*. They ask only if the plan stops or removes a node, or has a warning other
+than about the trial of a check. *cssc.toml*(5) explains the keys that they set.
 
 *--base* _GENERATION_, *--force*
 	As for *cssc apply*.
@@ -155,23 +154,17 @@ Adding what exists and removing what is absent change nothing, and exit with 0. 
 option keeps its value, and an empty one restores the default. Concurrent changes both take effect. A command is refused for an entry in
 conf.d or in a list of inline tables, and without *--force* if a node's cssc.toml has an edit that is not agreed.
 
-*cssc service list*, *cssc address list*
-	List the services and resources, or the addresses, of the whole cluster, with a row for each node.
+*cssc service list*, *cssc address list*, *cssc check list*, *cssc group list*
+	List these entries of the whole cluster with their state. Resources count as services.
 
 *cssc service add* _UNIT_
-	Add a _[[service]]_. A path stands for its mount unit, and a Quadlet's file for its service. The plan names each running copy that it
-	stops, and warns of what *cssc verify* would newly find. The command waits, unless forced, until the unit runs, its checks pass and
-	another node reaches their ports; without a check, the unit must last half a second. Otherwise it exits with 6, and
-	the service stays configured.
+	Add a _[[service]]_. A path stands for its mount unit, and a Quadlet's file for its service. The plan warns of what *cssc verify* would
+	newly find. The command waits, unless forced, until the unit runs, its checks pass and another node reaches their ports; without a check,
+	the unit must last half a second. Otherwise it exits with 6, and the service stays configured.
 
-	*--role* _ROLE_, *--level* _LEVEL_
-		Set these keys. Separate several roles by commas. A proxy or web server fails over sooner with _all_. cssc moves services, not their
-		files, so a service with data needs them on the next master too; see _postgresql.md_ and _drbd.md_.
-
-	*--data* _KIND_
-		Set this key to _replicated_ or _disposable_. Without it, a service of the master that has written local files is refused with
-		status 4, and one that writes some later keeps the role on its node; see _local-data.md_. With cssc-resource@_NAME_ as _UNIT_ and no
-		other option, the command sets the key of that _[[resource]]_.
+	*--role* _ROLE_, *--level* _LEVEL_, *--data* _KIND_
+		Set these keys. Separate several roles by commas. Without *data*, a service of the master that has written local files is refused. With
+		cssc-resource@_NAME_ as _UNIT_ and *--data* alone, the command sets the key of that _[[resource]]_.
 
 	*--check* _URL_
 		Add or change the _[[check]]_ that is named after the unit: http://..., https://... or tcp://_HOST_:_PORT_. Name localhost, because
@@ -185,33 +178,25 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc service restart* _UNIT_
 	Restart the unit where it runs, and wait until its checks pass. Several nodes take turns, the master last, and the first failure ends the
-	command. If the unit does not start again, cssc fails over. The restart may disturb other services, so their failures cause no failover
-	until 15 s after it. A primary first gets its *demote* callbacks, as it does before *stop* and *remove*.
-	A warning names unreachable nodes.
+	command. The restart may disturb other services, so their failures cause no failover until 15 s after it. A primary first gets its
+	*demote* callbacks, as it does before *stop* and *remove*. A warning names unreachable nodes.
 
 	*--node* _NODE_
 		Restart it only there.
 
-*cssc service stop* _UNIT_
-	Set *stopped* in its _[[service]]_, see *cssc.toml*(5).
-
-*cssc service start* _UNIT_
-	Remove *stopped*. If it is not set, start the unit where it should run and has
-	failed or was stopped with *systemctl*. The command waits until the checks pass.
+*cssc service stop* _UNIT_, *cssc service start* _UNIT_
+	Set or remove *stopped*. *start* also starts a unit that has failed or was stopped with *systemctl*, and waits until its checks pass.
 
 *cssc address add* _IP_[/_LENGTH_]...
-	Add a virtual IP address: an _[[address]]_. _LENGTH_ defaults to that of this node's network. Several new addresses form a list, and a new
-	address joins a list that has its settings. The command is refused if the address is in use, or an eligible node has no interface for it.
-	It exits with 6 if another node cannot connect to a checked TCP port there.
+	Add an _[[address]]_. _LENGTH_ defaults to that of this node's network. Several new addresses form a list, and a new address joins a list
+	that has its settings. The command is refused if the address is in use, or an eligible node has no interface for it. It exits with 6 if
+	another node cannot connect to a checked TCP port there.
 
 	*--role* _ROLE_, *--level* _LEVEL_, *--interface* _NAME_, *--fallback*, *--label* _LABEL_, *--mac* _MAC_
 		Set these keys.
 
 *cssc address remove* _IP_...
 	Remove addresses. Their connections end.
-
-*cssc group list*
-	List the groups with their state, master, vice and term.
 
 *cssc group add* _NAME_
 	Add a _[[group]]_, and wait for its master. Every node must answer.
@@ -231,9 +216,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Add a voting-only node, as in *cssc init*.
 
 *cssc node remove* _NAME_
-	Remove a _[[node]]_, its vote, its lock, its _[[fence]]_ entries, and *prefer* of the groups that name it.
-	The command is refused for this node and for a master. The master then rotates the keys. If a remaining node does not answer, the
-	command succeeds, and the status shows the rotation as owed until that node is back.
+	Remove a _[[node]]_, its vote, its lock, its _[[fence]]_ entries, and *prefer* of the groups that name it. The command is refused for this
+	node and for a master. The master then rotates the keys. If a remaining node does not answer, or only one is left, the status shows the
+	rotation as owed until it is possible.
 
 	*--keep-keys*
 		Do not rotate the keys. The removed machine keeps root access to every node, and can be listed again without a join.
@@ -256,9 +241,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	that on all nodes; see _from-keepalived.md_. All nodes must answer and allow _apply_ in *remote_operations*. The cluster must have no
 	address and no pause.
 
-	Unless the ports of the addresses, the master's services and its checks work in time, which *--timeout* can change, the move is undone, and
-	the exit status is 1. The same holds unless the cluster would then survive the loss of its master. That is not required if keepalived ran
-	on one node alone, or if the file of a pair sets _two_node = "hold"_. After exit status 6, or if the command is killed, run it again on any node.
+	If the verification under *MIGRATION* fails, the move is undone, and the exit status is 1. *--timeout* changes its time limit. After exit
+	status 6, or if the command is killed, run it again on any node.
 
 	*--back*
 		Apply the configuration from before the move, or a _FILE_ without addresses, and restore keepalived and the services that ran before.
@@ -280,9 +264,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		outside its unit, or *--back* is refused.
 
 *cssc migrate pacemaker* [_FILE_]
-	The same for Pacemaker, on one of its nodes; *MIGRATION* has the steps and the refusals. Pacemaker gets 3 minutes on each node to stop
-	its resources, or the move is undone. Corosync, its quorum device and SBD are disabled with it. Without _FILE_, passwords count as
-	losses.
+	The same for Pacemaker, on one of its nodes. Pacemaker gets 3 minutes on each node to stop its resources, or the move is undone. Without
+	_FILE_, passwords count as losses.
 
 *cssc apply* _FILE_
 	Make _FILE_ ("-" for standard input) the agreed configuration, and install and load it on every node. Every reachable node first checks it
@@ -290,16 +273,14 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	it needs no master. Each accepted text has a number, its generation.
 
 	The plan warns of changes that stop a service or move a role, and about resources and fence devices; that does not affect the exit status.
-	It never shows the values of resource
-	parameters. A running node that _FILE_ removes is first shut down with *--noboot*. On a single node, a file with several nodes creates the
-	cluster, and restarts the agent.
+	It never shows the values of resource parameters. A running node that _FILE_ removes is first shut down with *--noboot*. On a single node,
+	a file with several nodes creates the cluster, and restarts the agent.
 
 	The command waits until every reachable node has loaded the file and started what it adds, and with a master also for the votes. It prints
 	the nodes on which the change is active, and "_NODE_: _STATE_: _DETAILS_" for each other one; repeat it to see them again. A node that is
 	away installs the file when it returns.
 
-	The exit status is 6 if the change is accepted but has failed on a node. It is 5 if a node is still pending at the time limit, or if the
-	outcome is unknown; see *cssc config history*. The command is refused:
+	After exit status 5, *cssc config history* shows whether the change was accepted. The command is refused:
 
 	- if the configuration has changed since the plan was made;
 	- without a majority, or if a reachable node cannot write /etc/cssc;
@@ -324,7 +305,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 *cssc config show* [_GENERATION_]
 	Print the agreed cssc.toml, or an earlier one, without _[local]_ and conf.d. Before a text is agreed, print the loaded one. A warning says
 	if the cluster has not confirmed the text, or if it is not active on this node. The *cssc config* commands need the same authorization as
-	*cssc apply*. A new file to which you redirect the output loses its permissions for other users.
+	*cssc apply*.
 
 *cssc config history*
 	List the generations that the cluster keeps, the newest first, with time, requester, reason and changes.
@@ -337,8 +318,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		As for *cssc apply*.
 
 *cssc config end-compat*
-	Name each file /etc/cssc/compat\*.toml of this node that still has a setting with an effect; see _upgrade.md_. The command changes
-	nothing, needs no agent, and accepts *--dry-run* and *--yes*.
+	Name each file /etc/cssc/compat\*.toml of this node that still has an effect; see _upgrade.md_. This changes nothing, and needs no agent.
 
 *cssc verify* [_FILE_|_DIR_]
 	Check the configuration as the agent would load it, and its resources and fence devices against the metadata of their agents
@@ -360,7 +340,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		they are lost.
 
 *cssc keys generate*
-	Write a new keyring file that only root can read, see _[security]_ in *cssc.toml*(5). Works without the agent.
+	Write a new keyring file that only root can read. This needs no agent.
 
 	*--file* _FILE_
 		Write this file instead of /etc/cssc/keyring.
@@ -382,9 +362,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 # INSPECTION COMMANDS
 
 *cssc status* [_NODE_]
-	Show the cluster, its nodes, services and checks, the run in progress, and problems with suggested commands. The _guarantee_ says how many
-	masters the cluster can have now, and what a takeover needs. With _NODE_, show that node as its own agent reports it; if that does not
-	answer, show what this node knows, and exit with 3.
+	Show the cluster and its problems, with suggested commands. The _guarantee_ says how many masters the cluster can have now, and what a
+	takeover needs. With _NODE_, show that node as its own agent reports it; if that does not answer, show what this node knows, and exit with
+	3.
 
 	The master is _ready_ while its services run and none of its checks fails, and _not serving_ otherwise. It _may be unreachable_ if
 	only a ping or a network check fails. An unreachable node is shown as _silent_. A node that was never seen is _unknown_.
@@ -395,12 +375,12 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	*--check*
 		Exit with status 6 if the master is not ready, as in a switchover, or if something needs attention: a pause, a held run, a unit or level
 		of this node that was stopped outside the agent, no quorum, an unreachable or unhealthy node, a configuration that differs or is not
-		loaded, a failed hook or route of the master, or any other problem of this node except an outdated program and the hook of a
-		standby. Data that a service has set aside on any node count until they are removed, unless they are from before an upgrade.
-		A cluster that should take over by itself also fails while it would not
-		survive the loss of its master. A service that *cssc service stop* keeps stopped does not count, nor does a split that is over.
+		loaded, a failed hook or route of the master, or any other problem of this node except an outdated program and the hook of a standby.
+		Data that a service has set aside on any node count until they are removed, unless they are from before an upgrade. A service that
+		*cssc service stop* keeps stopped does not count, nor does a split that is over.
 
-		A cluster should take over by itself if it has two eligible nodes, and either three voters or *two_node* set to _fence_ or _available_.
+		A cluster with two eligible nodes, and three voters or *two_node* set to _fence_ or _available_, also fails while it would not survive
+		the loss of its master.
 
 	*--wait*
 		Wait until the agent answers and no run is in progress, or one is held.
@@ -418,10 +398,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	behind each node's last failover and restart stay in the output until its agent restarts. For a unit, show its levels, its last result, and what keeps it from starting on this node.
 
 *cssc log*
-	Show what has happened in the cluster, the oldest first: changes of master, lost nodes, failures, outages and their length, and who changed
-	what. Each node records what it sees, by its own clock and up to 512 KiB, and the command joins the logs of those that answer. It needs no
-	majority. A power cut can lose that node's entries of the last half minute. A unit or check that keeps failing gets at most 20 entries an
-	hour.
+	Show what has happened in the cluster, the oldest first: changes of master, lost nodes, failures, outages and their length, and who
+	changed what. The command joins the logs of the nodes that answer, each with up to 512 KiB and its own clock, and needs no majority. A
+	power cut can lose a node's entries of the last half minute. A unit or check that keeps failing gets at most 20 entries an hour.
 
 	A warning names each node whose entries are missing, also after its replacement or removal.
 
@@ -429,33 +408,24 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Show the newest _COUNT_ entries; 0 shows all. Default: 40.
 
 	*--since* _TIME_
-		Show all entries since then: an age such as _12h_, _7d_ or _1d12h_, _today_, _yesterday_, or a local time such as
-		_"2026-03-01 22:00"_ or _"yesterday 22:00"_. A time without a date, such as _22:00_, is the last one that has passed.
-
-*cssc check list*
-	List the checks of the whole cluster, with a row for each node.
+		Show all entries since then: an age such as _1d12h_, _today_, _yesterday_, or a local time such as _"2026-03-01 22:00"_, _"yesterday
+		22:00"_ or _22:00_, which is the last one that has passed.
 
 *cssc nodes* [_NODE_ ...], *cssc node list* [_NODE_ ...]
-	List the nodes as this node sees them: role, state, level, vote, last message, and whether the configuration is the same.
+	List the nodes as this node sees them.
 
 *cssc doctor*
 	Check the node, the cluster and the operating system, and show how to fix problems. The verdicts are *FAIL*, broken or unsafe; *WARN*, a
-	risk; *SKIP*, not checked; and *PASS*. A terminal shows some passes as *NOTE*; they do not fail *--strict*. The command changes nothing. It
-	sees other nodes only through their agents, so run it on every node, as root. The checks are:
+	risk; *SKIP*, not checked; and *PASS*. A terminal shows some passes as *NOTE*; they do not fail *--strict*. The command changes nothing.
+	Run it on every node, as root. The checks are:
 
-	- *agent*, *boot*: the agent answers, needs no attention, and starts at boot; each missed callback, as a pass that is
-	  always shown
-	- *versions*: systemd, cssc, and the agents of all nodes
-	- *configuration*, *drift*, *keys*: the files are valid, and the same on all nodes; this node has what they name;
-	  the ignored keys of _[compat]_, as a pass that is always shown; the keyring's permissions
-	- *nodes*, *voters*, *quorum*: unreachable nodes; the number of voters; the effect of losing each node now
-	- *fitness*: services that are down; unhealthy nodes, and what their recovery does next
+	- *agent*, *boot*, *versions*: the agent answers, needs no attention, and starts at boot; missed callbacks; the versions on all nodes
+	- *configuration*, *drift*, *keys*: the files are valid and the same on all nodes; this node has what they name; ignored keys of _[compat]_
+	- *nodes*, *voters*, *quorum*, *fitness*: unreachable and unhealthy nodes, and the effect of losing each node now
 	- *clock*: the system clocks, and the rates of the lease clocks
-	- *logind*, *limits*, *units*: time limits and unit dependencies, as in *cssc verify*
-	- *resources*: agents, parameters and secrets files; unprotected shared disks
+	- *logind*, *limits*, *units*, *resources*: as in *cssc verify*; unprotected shared disks
 	- *guard*, *watchdog*: the guard runs; guard, agent and PID 1 are monitored; the hardware watchdog is usable and real
-	- *bus*: bus policy and polkit
-	- *state*, *journal*, *network*: free space, a persistent journal, the MTU; interface, subnet and carrier of each network
+	- *bus*, *state*, *journal*, *network*: bus policy and polkit, free space, a persistent journal, and the MTU and carrier of each network
 
 	*--strict*
 		Also exit with status 6 for a warning.
@@ -464,9 +434,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		On a terminal, also show the checks that passed.
 
 *cssc report* [_FILE_]
-	Write a support bundle, a tar.gz file that only its owner can read: the output of the inspection commands, the configuration, the units and
-	jobs, the journal of cssc's own units, the agent's state, and data about kernel and distribution. Its _manifest.json_ says which parts are
-	missing or incomplete, and why. The complete bundle needs root and a running agent.
+	Write a support bundle that only its owner can read, with the status, the configuration, the units, cssc's journal and the agent's state.
+	Its _manifest.json_ says which parts are missing or incomplete, and why. The complete bundle needs root and a running agent.
 
 	_FILE_ defaults to cssc-report-_NODE_-_TIME_.tar.gz, in the current or the given directory, and is never overwritten. Before compression, a
 	part has at most 8 MiB and the bundle 64 MiB; a journal keeps its newest entries.
@@ -490,10 +459,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 # NODE COMMANDS
 
 *cssc switchover* [_SERVICE_]
-	Hand over the master role to the vice, or else to the first node that can take over. The command works on any node. It succeeds when the
-	services of the new master run, their checks pass, and another node reaches their ports. It fails if a component fails in demote (the
-	master then keeps its role), if another node or none becomes master, or after the time limits of promote. A service or an address
-	selects its group.
+	Hand over the master role to the vice, or else to the first node that can take over. It succeeds when the services of the new master run,
+	their checks pass, and another node reaches their ports. It fails if a component fails in demote (the master then keeps its role), if
+	another node or none becomes master, or after the time limits of promote. A service or an address selects its group.
 
 	Without *--force*, the command is refused if the successor lacks or has masked a unit of the master, is less healthy, or does not answer
 	within 5 s. It is also refused if that node has failed its last promote, until you run *cssc sequence retry promote* there.
@@ -502,13 +470,13 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Hand over to this node. It must be eligible, unlocked, alive and up. One whose configuration differs needs *--force*.
 
 *cssc drill*
-	Switch over and back, while a client on this node sends 20 requests a second to each open TCP port of the addresses. Print the number of
-	requests and failures, and the longest time without an answer. The client leaves out ports that other nodes do not reach, all beyond 16,
-	and 22 and 3306, whose servers would lock it out. In a cluster with addresses, all live nodes must allow _apply_ in *remote_operations*.
+	Switch over and back, while a client on this node sends 20 requests a second to each open TCP port of the addresses. Print the failures,
+	and the longest time without an answer. The client leaves out ports that other nodes do not reach, all beyond 16, and 22 and 3306, whose
+	servers would lock it out. In a cluster with addresses, all live nodes must allow _apply_ in *remote_operations*.
 
 	The drill passes if each master's services, checks and ports work, the ports also from another node, and if a cluster that could fail over
-	still can. It always tries to end on the first master, also after a signal. If it has failed, the exit status is 1 if that node serves again,
-	and otherwise 6. After SIGKILL, run *cssc switchover* to return.
+	still can. It always tries to end on the first master, also after a signal. After a failure, the exit status is 1 if that node serves
+	again, and otherwise 6. After SIGKILL, run *cssc switchover* to return.
 
 	The ports must answer for 2 s on each master. The plan warns if no other node can connect. The drill fails if the standby does not serve
 	within 15 s of its start, if a route or a hook fails there, or if a hook runs for a minute.
@@ -528,27 +496,19 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Let the node hold a role again, after a lock or a failed promote.
 
 *cssc pause* [*--for* _TIME_] [*--reason* _WORDS_]
-	Enter maintenance mode: keep all roles and services as they are for _TIME_, one hour by default and 24h at most. No node takes over, even
-	if the master fails, and faults are only reported. *PAUSE* has the effects, and the commands that are refused.
+	Enter maintenance mode for _TIME_, one hour by default and 24h at most; see *PAUSE*.
 
 	The command returns when a majority of the voters has saved the pause, and names the nodes that have missed it. In a pause it sets a new
 	end. It is refused without a master, and during an operation.
 
 *cssc resume*
-	End the pause. The command first lists failed units, stopped units and failing checks, and asks if there are any. A pause that expires
-	ends in any case.
+	End the pause. The command first lists failed units, stopped units and failing checks, and asks if there are any.
 
 *cssc shutdown* [_NODE_]
 	Stop the cluster services of the node in reverse order, leave the cluster, and then do one of the following:
 
-	*--reboot*
-		Reboot. This is the default.
-
-	*--poweroff*
-		Power off.
-
-	*--halt*
-		Halt and leave the power on.
+	*--reboot*, *--poweroff*, *--halt*
+		Reboot, power off, or halt and leave the power on. The default is *--reboot*.
 
 	*--noboot*
 		Stay up outside the cluster. Use *cssc start* to rejoin.
@@ -567,8 +527,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	while a process holds a blocking inhibitor, and the machine waits for one that delays it; see *systemd-inhibit*(1).
 
 *cssc shutdown* *--all*
-	Shut down all nodes, the master last. *OPERATIONS* has the order. Without *--force*, the operation ends if a node fails, refuses, is lost
-	or exceeds _[shutdown] timeout_. With it, the nodes that can be reached shut down, and always this one.
+	Shut down all nodes, see *OPERATIONS*. Without *--force*, the operation ends if a node fails, refuses, is lost or exceeds _[shutdown]
+	timeout_. With it, the nodes that can be reached shut down, and always this one.
 
 *cssc start*
 	Rejoin the cluster after *cssc shutdown --noboot*, and start the services that it stopped.
@@ -578,9 +538,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		stays down, and the command then fails.
 
 *cssc reboot* *--rolling*
-	Reboot the nodes one at a time, the master last; *OPERATIONS* has the order and the conditions. It is also refused if *cssc switchover*
-	would be. Before each node, it waits up to two minutes for the conditions. *--force* proceeds even if no
-	other node can run the master's services, or another operation is in progress, and waits for no check.
+	Reboot the nodes one at a time, see *OPERATIONS*. *--force* proceeds even if no other node can run the master's services, or another
+	operation is in progress, and waits for no check.
 
 	*--run* _UNIT_
 		Lock each node, and run this service of _Type=oneshot_ there before the reboot. The command is refused if a node lacks the unit, or
@@ -629,11 +588,10 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Print the nodes in sync as the master confirms them, or nothing if there is no set.
 
 *cssc insync add* _COMPONENT_ [_NODE_ ...] [*--term* _TERM_]
-	For the service on the master: add nodes that have caught up, as _AddInSync_ in *org.cssc.Agent1*(5) does, and print the set. _TERM_
-	defaults to _$CSSC\_TERM_.
+	For the service on the master: add nodes that have caught up, and print the set. _TERM_ defaults to _$CSSC\_TERM_.
 
 *cssc insync remove* _COMPONENT_ [_NODE_ ...] [*--term* _TERM_]
-	Likewise remove nodes, as _RemoveInSync_ does. Only after a success may the service acknowledge writes without them.
+	Likewise remove nodes. Only after a success may the service acknowledge writes without them.
 
 *cssc insync report* _COMPONENT_ [*--lag* _BYTES_] [*--state* _TEXT_] [*--obstacle* _TEXT_] [*--current-for* _TIME_] [*--excluded*]
 	Report on this node's copy, as _ReportReplicas_ and _ReportStandby_ do. With *--current-for*, it may serve readers for that _TIME_. With
@@ -676,8 +634,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Show the run in progress with its participants.
 
 *cssc failover* *--fenced* _NODE_[,_NODE_ ...] [*--force*]
-	Confirm that the named voters are off, and will not run while disconnected from this node.
-	*If one of them is still running, there will be two masters* (split brain), see *cssc-safety*(7).
+	Confirm that the named voters are off, and stay off until they can reach this node. *If one of them is still running, there will be two
+	masters* (split brain), see *cssc-safety*(7).
 
 	The command ends their pause, their permission to fence, and every wait for them. If the remaining nodes have no majority, name every
 	unreachable node. This node then becomes master as the only voter, until the others return. On the master, the command takes their
@@ -699,9 +657,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	state, and gets none from the nodes that answer.
 
 *cssc failover* *--last-resort* [*--force*]
-	Make this node master if nothing else helps. You confirm that every node which does not answer it is off and stays off; no fence
-	device is asked. *If one of them is still running, there may be two masters.* You also accept the loss of the acknowledged writes, and of
-	the changes to the cluster, that this node lacks. The command lists these costs.
+	Make this node master if nothing else helps. You confirm that every node which does not answer it is off and stays off; no fence device is
+	asked. *If one of them is still running, there may be two masters.* You also accept the loss of the acknowledged writes, and of the
+	changes to the cluster, that this node lacks.
 
 	It needs neither a majority nor a saved state. It ends a pause, the wait for an unreachable last active node, and this node's lock,
 	back-off or completed shutdown. The node becomes the only voter and the only node in sync, and the others get their votes back when they
@@ -716,12 +674,11 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	cannot hold the role, for example with a read-only disk.
 
 *cssc merge* [*--dry-run*] [*--force*] [*--yes*]
-	Make one cluster of listed nodes that form several, as they do if each has run alone before it got the configuration. This node's cluster
-	keeps its master, services and configuration. Each other node stops its services and joins it. Their data are not merged.
-	With *--group*, it merges only that group, as its status advises.
+	Make one cluster of listed nodes that form several. This node's cluster keeps its master, services and configuration. Each other node
+	stops its services and joins it. Their data are not merged. With *--group*, it merges only that group, as its status advises.
 
-	*cssc status* names the node on which to run it. Elsewhere it needs *--force*. The command is refused in a pause. Clusters with different
-	keys need *cssc join*.
+	*cssc status* names the node on which to run it. Elsewhere it needs *--force*. The command is refused in a pause. Clusters with
+	different keys need *cssc join*.
 
 *cssc voter reset*
 	Form a new cluster, or one that has lost all saved votes, without the unreachable nodes. You confirm that these are off and will stay off;
@@ -731,8 +688,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	and too few votes are left.
 
 *cssc voter forget*
-	Make this node forget its cluster, votes and promises, so that it can join another cluster. Refused
-	while the node is master or follows one. If the listed nodes form several clusters, use *cssc merge*.
+	Make this node forget its cluster, votes and promises, so that it can join another cluster. Refused while the node is master or follows
+	one.
 
 # LEVELS AND THEIR RUNS
 
@@ -772,10 +729,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Draw the timeline of a transition, such as a switchover: _RUN_ of this node, or the newest finished run of any node, with the runs that
 	belong to it on every node that answers. A terminal gets a text chart, a file or a pipe a self-contained SVG.
 
-	Each node is a lane, by its own clock. Waits are hatched, canceled runs grey, and failures red.
-
-	The runs of different nodes are matched partly by time. So the chart may omit a run if a clock is off by more than 5 s, or combine
-	unrelated runs that are seconds apart.
+	Waits are hatched, canceled runs grey, and failures red. The chart may omit a run if a clock is off by more than 5 s, or combine unrelated
+	runs that are seconds apart.
 
 	*--node* _NODE_
 		_RUN_ is a run of _NODE_.
@@ -803,8 +758,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 # COMMANDS FOR PACKAGES AND PROGRAMS
 
 *cssc attach* _UNIT_ ...
-	Add a systemd unit to levels on this node alone, and remove what starts it elsewhere, see *cssc-units*(7). For the services of a cluster,
-	use *cssc service add*.
+	Add a systemd unit to levels on this node alone, see *cssc-units*(7).
 
 	*--init* _LEVEL_, *--shut* _LEVEL_, *--promote* _LEVEL_, *--demote* _LEVEL_, *--disqualify* _LEVEL_, *--qualify* _LEVEL_
 		At this level of the sequence: 0, 1, ... or _last_. Can be repeated.
@@ -830,17 +784,16 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Register a primary, or callbacks with *--component* and their levels, and run _COMMAND_ for each invocation, across restarts of the agent and the bus. Any exit status but 0 means failed,
 	with the last line on standard error as the reason. Run it as a service with *Type=notify*.
 
-	With *--demote*, cssc kills that service if the master's lease ends before the command has succeeded. This ends only what runs in the unit
-	of *run-callback*. For a server in another unit, use *--primary*; see *cssc-safety*(7).
+	With *--demote*, cssc kills the unit of *run-callback* if the master's lease ends before the command has succeeded. For a server in
+	another unit, use *--primary*.
 
 	*--primary* _LEVEL_
-		Run the command with *CSSC_ACTION*=promote at this level when the node becomes master, or already is, and with
-		*CSSC_ACTION*=demote at the mirror level when it ceases to be. It needs *--unit*, and takes no other level.
+		Run the command to promote at this level when the node becomes master, or already is, and to demote at the mirror level when it ceases
+		to be. It needs *--unit*, and takes no other level.
 
 	*--unit* _UNIT_
-		The service that serves, which must start as a standby. cssc ends it if the demote does not succeed in time. After each start of
-		the unit, the master promotes it again as soon as it is active. A demote that fails while the unit is not running counts as done.
-		Only root may name another unit than that of *run-callback*.
+		The service that serves, see *PRIMARIES* in *org.cssc.Agent1*(5). It must start as a standby, and the master promotes it after each
+		start. A demote that fails while the unit is not running counts as done.
 
 	*--component* _NAME_
 		Register under this name. With *--primary*, the default is the name of the unit without _.service_.
@@ -852,19 +805,14 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Run the command for these *NOTIFICATIONS* of *org.cssc.Agent1*(5). *--reconnect* can be repeated.
 
 	*--catch-up*
-		After a late start or a restart, run the command for the levels that the node has passed on its way to its present role. If the
-		command fails, a master fails over. By default, only the calls that make a master are repeated; *--catch-up*=false refuses
-		those too. See *CATCH-UP* in *org.cssc.Agent1*(5).
+		After a late start or a restart, run the command for the levels that the node has passed. *CATCH-UP* in *org.cssc.Agent1*(5) has the
+		rules, also for the default and for *--catch-up*=false.
 
 	*--cookie* _NUMBER_
 		A number for the command.
 
-	*--limit* _TIME_
-		The time limit of one call, instead of the configured one.
-
-	*--on-failure* _POLICY_
-		The failure policy, instead of the configured one: _hold_, _abort_, _continue_ or
-		_fence_.
+	*--limit* _TIME_, *--on-failure* _POLICY_
+		The time limit of one call, and its policy: _hold_, _abort_, _continue_ or _fence_.
 
 	*--grace* _TIME_
 		When a call is canceled or *run-callback* is terminated, the command's process group gets
@@ -898,16 +846,15 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		The number of this call, and the number of *--cookie*.
 
 	*CSSC_NODE*, *CSSC_CLUSTER*, *CSSC_STATE*, *CSSC_ROLE*, *CSSC_TERM*, *CSSC_MASTER*, *CSSC_VICE*
-		The node and its cluster at the start of the run. Storage can check the term as a fencing token.
+		The node and its cluster at the start of the run.
 
 *cssc run-hooks*
-	Run the commands of the _[[hook]]_ entries of *cssc.toml*(5) until terminated. cssc-hooks.service calls this.
+	For cssc-hooks.service: run the _[[hook]]_ entries until terminated.
 
 *cssc simulate* [*--role* _ROLE_] [*--level* _LEVEL_] [*--force*] *--* _COMMAND_ [_ARGUMENT_ ...]
-	Test the callbacks of a program without root, systemd or a cluster. The command runs the agent's levels and its D-Bus interface on a
-	private bus, for which it needs *dbus-daemon*(1), and starts _COMMAND_ there as a service with the default settings. The simulated node
-	n1 joins as a spare, becomes vice, becomes master, and shuts down: it runs init, promote twice, demote, disqualify and shut. Each call
-	is printed with its answer and its time. The text of this output is not stable.
+	Test the callbacks of a program without root, systemd or a cluster. _COMMAND_ runs like a service with the default settings, on a private
+	bus of *dbus-daemon*(1). The simulated node n1 joins as a spare, becomes vice, becomes master, and shuts down. The text of the output is
+	not stable.
 
 	The exit status is 1 if a call fails, exceeds its time limit or is never made, or if the program registers nothing, exits early or
 	ignores SIGTERM. *--timeout* replaces the default limit of 90 seconds for each call, the start and the stop. The program has started
@@ -937,11 +884,9 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Show the usage of the command, or list the common commands.
 
 	*--all*
-		List all commands, in groups by task.
+		List all commands.
 
 # MIGRATION
-
-These are the rules of *cssc import* and *cssc migrate*.
 
 After a move, the old tool would take the addresses a second time. So until *--back*, the file /var/lib/cssc/old-tool-retired makes systemd
 skip each start of its units. To use the tool for another purpose, remove that file on each node.
@@ -954,8 +899,8 @@ skip each start of its units. To use the tool for another purpose, remove that f
 . It applies the file. cssc waits up to a minute for keepalived to stop on the master. With use_vmac, clients wait a little over a second,
   because keepalived keeps the MAC until it exits.
 . It verifies the result. The ports must answer within 15 s, also to a node without the address, and the master's checks and routes must
-  work. Within about 20 s more, a healthy node must be able to take over. A check that had already failed on a standby does not count,
-  because the move has not caused that.
+  work. Within about 20 s more, a healthy node must be able to take over, unless keepalived ran on one node alone or the file of a pair
+  sets _two_node = "hold"_. A check that had already failed on a standby does not count.
 . With *--drill*, it switches over and back.
 
 If step 2, 4 or 5 fails, the move is undone. It is also undone if an address disappears that keepalived served and the files do not list.
@@ -987,13 +932,12 @@ to step 3.
 
 ## Scripts of keepalived
 
-Imported scripts get _keepalived = true_, so that they need no edit: they run as the same user, in /, and without a sandbox. *cssc-check*(8)
-has the details. A program that changes nothing, such as *curl* or *killall -0*, becomes an ordinary check.
+Imported scripts get _keepalived = true_, so that they run as the same user, without a sandbox, and need no edit; see *cssc-check*(8). A
+program that changes nothing, such as *curl* or *killall -0*, becomes an ordinary check.
 
 - A service that a script has started before the move keeps running on every node.
-- A script that stops keepalived stops a dummy process, whether it uses *systemctl*, *service*, the init script, *killall*, *pkill* or the
-  PID file. That includes the notify_down of a real server. The node gives up the addresses, runs its hooks for _stop_, and suspends its
-  check scripts.
+- A script that stops keepalived, by its unit, its name or its PID file, stops a dummy process. That includes the notify_down of a real
+  server. The node gives up the addresses, runs its hooks for _stop_, and suspends its check scripts.
 - After a restart of the dummy process, the node gives up the addresses until each script has had the time for a run, which is 3 to 25 s.
   Removing the package acts like a restart, but does not end an earlier stop.
 
@@ -1009,7 +953,7 @@ the address on lo, the commands only test that the master has the ports open, an
 . The command translates the CIB, and refuses a loss. It needs Pacemaker to stop everything cleanly. So it also refuses maintenance mode, a
   failed or unmanaged resource, an unclean node, and a node that only Pacemaker knows.
 . It stops Pacemaker, last on the node with the address. If a stop fails, Pacemaker fences that node as usual.
-. It stops and disables Corosync and SBD.
+. It stops and disables Corosync, its quorum device and SBD.
 . cssc starts the services, and the command verifies them as for keepalived. The ports must keep answering for the longest
   _monitor\_interval_ (10 s if unset, at most 30 s), so that a failing monitor is noticed.
 
@@ -1036,8 +980,7 @@ The report counts that as a loss.
 
 # GROUPS
 
-A group has its own master, see _groups.md_. The entries without a group form the group *default*. A command applies to the selected group,
-or else to the default one, with these exceptions:
+A command applies to the selected group, or else to the group *default*, with these exceptions:
 
 - *status*, *watch*, *log*, *doctor*, *verify*, *report* and the lists of services, addresses, checks, in-sync sets and checkpoints cover
   all groups unless one is selected. *status --check* then fails if any group does not serve or needs attention. Nodes and runs are shown
@@ -1054,9 +997,8 @@ In the plain output, a list with rows of a group has the last column GROUP, and 
 
 # OTHER NODES
 
-The local agent forwards a request to another node, which must allow it in *remote_operations*, see *cssc.toml*(5). That node checks the
-preconditions, and records the requesting user and node. If it is unreachable, nothing changes, and the exit status is 3. If it does not
-answer the request, the operation may have started, and the exit status is 5.
+Another node must allow a request in *remote_operations*, see *cssc.toml*(5). If it is unreachable, nothing changes, and the exit status is
+3. If it does not answer the request, the operation may have started, and the exit status is 5.
 
 An operation continues if *cssc* or the local node goes down, but a restarted local agent no longer tracks it. A shutdown is _done_ when the
 node has left gracefully. An operation has _failed_ if its node reports that, restarts, leaves in another way, or does not respond for 15
@@ -1067,8 +1009,7 @@ the result. If the operation takes down the node on which *cssc* runs, the exit 
 
 # OPERATIONS
 
-An operation takes the _operation lock_, which a majority of the voters saves. A second operation is refused, and the message shows the
-first.
+An operation takes the _operation lock_, which a majority of the voters saves. A second operation is refused.
 
 Without a majority, *cssc lock* and *cssc switchover* are refused. You can still shut down or unlock a node, since a repair may need that.
 You can also switch over from a master that cannot write to /var/lib/cssc. A shutdown that is forced or comes from the operating system
@@ -1083,8 +1024,9 @@ that are done. Nodes that have begun their shutdown complete it.
 ## Rolling reboot
 
 The vice reboots after the other standbys. The master then switches over and reboots last. The command is refused if a node is not _up_, if
-no vice can take over, or if the loss of one node would cost the majority. It also works with two voters. It ends if a node fails or is not
-back within 20 minutes. A failover does not wait for the operation, but ends it.
+*cssc switchover* would be refused, or if the loss of one node would cost the majority. Before each node, it waits up to two minutes for
+these conditions. It also works with two voters. It ends if a node fails or is not back within 20 minutes. A failover does not wait for the
+operation, but ends it.
 
 A node is back when its copies are in sync, and each unit and check that worked before the operation has worked for 5 s. A check with
 _one_node_ does not count. If a unit or check still fails two minutes after its first failure, the operation ends. A check in its
@@ -1154,7 +1096,7 @@ power. So if a majority of them reboots, the pause lasts longer by that time, pl
 # EXIT STATUS
 
 *0*
-	Success. After a shutdown of the operating system, all sequences are complete and the node is going down.
+	Success. After a shutdown, all sequences are complete and the node is going down.
 
 *1*
 	The command failed, *cssc verify* found an error, or the confirmation was declined.
@@ -1182,7 +1124,8 @@ power. So if a majority of them reboots, the pause lasts longer by that time, pl
 
 # PLAIN OUTPUT
 
-Lists consist of a header and one line per entry. Tabs separate the cells, and "-" is an empty cell.
+In a pipe or a file, the output is stable across versions. Lists consist of a header and one line per entry. Tabs separate the cells, and
+"-" is an empty cell.
 
 *cssc status* prints one fact per line: its kind, its name, then _key=value_ pairs. A value of several
 words is in double quotes, with Go's escapes; an empty value is "-". Later versions may add keys at the
@@ -1224,13 +1167,12 @@ A service or a check has one line for each node on which it runs or should run, 
 in *cssc status*. *cssc doctor* prints one result per line: the check, *verdict=* (_pass_, _warn_, _fail_ or
 _skip_), *text=* and *do=*.
 
-Events are a time, the name of the signal, and _key=value_ pairs sorted by key. The
-signals and their arguments are those of *org.cssc.Agent1*(5).
+Events are a time, the name of a signal of *org.cssc.Agent1*(5), and its arguments as _key=value_ pairs, sorted by key.
 
 # ENVIRONMENT
 
 *CSSC_GROUP*
-	The default of *--group*. It is set for the services of a group.
+	The default of *--group*, which is set for the services of a group.
 
 *NO_COLOR*
 	If set, no colour is used.

@@ -119,7 +119,7 @@ func rules() map[string]rule {
 		machine:   {std: pure, imports: []string{"levels", recovery, layout}},
 		recovery:  {std: slices.Concat(pure, []string{"hash/fnv"}), imports: []string{"levels", layout, "internal/decide/clientnet"}},
 		layout:    {std: pure, imports: []string{"levels"}},
-		"units":   {imports: []string{"levels", machine, "internal/explain/alert", "internal/wire/addressunit", "internal/base/atomicfile", "internal/linux/busconn", "internal/decide/migration", "internal/decide/listening", "internal/linux/packagelock", "internal/linux/process", "internal/linux/sockets", "internal/wire/serviceunit", "godbus", "go-systemd", "x/sys"}},
+		"units":   {imports: []string{"levels", machine, "internal/explain/alert", "internal/wire/addressunit", "internal/base/atomicfile", "internal/linux/busconn", "internal/decide/migration", "internal/decide/listening", "internal/linux/packagelock", "internal/linux/process", "internal/linux/sockets", "internal/wire/serviceunit", "godbus", "go-systemd", "x/sys", "golang.org/x/sync/semaphore"}},
 		"serfcmm": {imports: []string{"levels", "serfcmm/election", "serfcmm/keyring", "serfcmm/wire", "internal/linux/ifaddr", "serf", "memberlist", "x/sys"}},
 		"dbusapi": {imports: []string{"levels", machine, "contrib/dist/dbus-1/interfaces", "internal/linux/busconn", "godbus"}},
 

@@ -51,7 +51,7 @@ func (r AlertRunner) Run(ctx context.Context, action alert.Action, environment [
 		return fmt.Errorf("connect to %s: %w", address, err)
 	}
 	defer func() { _ = conn.Close() }() // ends the reference that keeps the result of the unit
-	s := &session{address: address, conn: conn, callSlots: make(chan struct{}, maxCallSlots)}
+	s := newSession(conn, "")
 	path := filepath.Join(cmp.Or(r.RunDir, names.RunDir), "alerts", action.Name)
 	if action.Unit != "" {
 		return s.runAlertUnit(ctx, action, path+".env", environment)

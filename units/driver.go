@@ -3,6 +3,7 @@ package units
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -88,6 +89,15 @@ func NewDriver(options Options) *Driver {
 	})
 
 	return d
+}
+
+// ForGroup returns a Driver for a named group that uses the connection of d, so d must keep running. With a connection for each group, the
+// bus would copy each signal that often, and this process would decode each copy.
+func (d *Driver) ForGroup(group string, log *slog.Logger) *Driver {
+	own := NewDriver(Options{Address: d.link.options.Address, Logger: log, Group: group})
+	own.link.lender = d.link
+
+	return own
 }
 
 // Run keeps the driver connected until ctx ends. Then it returns nil.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/godbus/dbus/v5"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -28,9 +29,9 @@ const (
 	initialBackoff = 50 * time.Millisecond
 	maxBackoff     = 2 * time.Second
 
-	// callsPerSlot and maxCallSlots bound the calls in flight, see callAll.
-	callsPerSlot = 32
-	maxCallSlots = 3
+	// maxOpenCalls bounds the calls in flight, because dbus-daemon refuses the 129th of a connection. One task gets callsPerBatch of them.
+	maxOpenCalls  = 120
+	callsPerBatch = 32
 )
 
 // Options configure Driver, System and PrivateConn.
@@ -63,6 +64,8 @@ type link struct {
 	ready func(ctx context.Context, s *session) error
 	// ends outlasts the connections. It stays empty unless onSignal fills it.
 	ends *endWatch
+	// lender, unless nil, is the link whose connection this one uses. It has the same peer and matches.
+	lender *link
 
 	mu        sync.Mutex
 	current   *session
@@ -72,16 +75,32 @@ type link struct {
 
 // session is one connection to the bus. done is closed when the connection has ended.
 type session struct {
-	// address is the address of the bus.
-	address string
 	// group is that of the options.
 	group string
 	conn  *dbus.Conn
 	watch *watcher
 	ends  *endWatch
-	// callSlots bounds the batches of calls in flight. Its capacity is maxCallSlots, and it is
-	// never closed.
-	callSlots chan struct{}
+	// openCalls belongs to conn, as do matches, which has the rules that the bus has accepted.
+	openCalls *semaphore.Weighted
+	matches   *sync.Map
+}
+
+func newSession(conn *dbus.Conn, group string) *session {
+	return &session{conn: conn, group: group, openCalls: semaphore.NewWeighted(maxOpenCalls), matches: new(sync.Map)}
+}
+
+// addMatch adds each rule once, because the bus limits their number, and a group may start many times.
+func (s *session) addMatch(ctx context.Context, rule ...dbus.MatchOption) error {
+	key := fmt.Sprint(rule)
+	if _, exists := s.matches.Load(key); exists {
+		return nil
+	}
+	err := s.conn.AddMatchSignalContext(ctx, rule...)
+	if err == nil {
+		s.matches.Store(key, true)
+	}
+
+	return err
 }
 
 func (s *session) done() <-chan struct{} { return s.conn.Context().Done() }
@@ -95,7 +114,8 @@ func (l *link) run(ctx context.Context) error {
 	log := l.options.logger().With(slog.String("peer", l.peer))
 	delay := initialBackoff
 	for {
-		s, err := l.connect(ctx)
+		lifetime, disconnect := context.WithCancel(ctx)
+		s, err := l.connect(lifetime)
 		if err == nil {
 			delay = initialBackoff
 			l.set(s, nil)
@@ -106,6 +126,7 @@ func (l *link) run(ctx context.Context) error {
 			l.set(nil, err)
 			log.WarnContext(ctx, "bus not reachable", slog.Any("error", err), slog.Duration("again_in", delay))
 		}
+		disconnect()
 		if !async.Sleep(ctx, delay) {
 			return nil
 		}
@@ -116,7 +137,6 @@ func (l *link) run(ctx context.Context) error {
 // watchConnection waits for the end of a connection. Meanwhile it prepares the connection again for
 // each new owner of the peer's name.
 func (l *link) watchConnection(ctx context.Context, s *session, log *slog.Logger) {
-	defer func() { _ = s.conn.Close() }()
 	for {
 		select {
 		case <-ctx.Done():
@@ -168,32 +188,49 @@ func (l *link) status() (current *session, connected chan struct{}, lastErr erro
 	return l.current, l.connected, l.lastErr
 }
 
+// connect returns a session that lasts until ctx ends.
 func (l *link) connect(ctx context.Context) (*session, error) {
 	l.ends.listenFrom(deaf)
 	watch := &watcher{peer: l.peer, onSignal: l.onSignal, ends: l.ends, ownerChangedSignal: make(chan struct{}, 1)}
-	connCtx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(ctx)
 	timeout := time.AfterFunc(dialTimeout, cancel)
-	conn, err := connectBus(connCtx, l.options.address(), watch)
+	s, err := l.open(ctx, watch)
 	if err != nil {
 		cancel()
 
 		return nil, fmt.Errorf("connect to %s: %w; see systemctl status dbus.service", l.options.address(), err)
 	}
-	s := &session{
-		callSlots: make(chan struct{}, maxCallSlots), address: l.options.address(), group: l.options.Group, conn: conn, watch: watch,
-		ends: l.ends,
-	}
-	if err = l.prepare(connCtx, s); err == nil && !timeout.Stop() {
-		err = fmt.Errorf("connect to %s: %w", s.address, context.DeadlineExceeded)
+	s.watch = watch
+	s.ends = l.ends
+	if err = l.prepare(ctx, s); err == nil && !timeout.Stop() {
+		err = fmt.Errorf("connect to %s: %w", l.options.address(), context.DeadlineExceeded)
 	}
 	if err != nil {
 		cancel()
-		_ = conn.Close()
 
 		return nil, err
 	}
 
 	return s, nil
+}
+
+// open gives the signals of a connection to watch until ctx ends. That also closes the connection, unless it is the lender's.
+func (l *link) open(ctx context.Context, watch *watcher) (*session, error) {
+	if l.lender == nil {
+		conn, err := connectBus(ctx, l.options.address(), watch)
+
+		return newSession(conn, l.options.Group), err
+	}
+	lent, err := l.lender.session(ctx)
+	if err != nil {
+		return nil, err
+	}
+	lent.watch.borrowers.Store(watch, true)
+	context.AfterFunc(ctx, func() { lent.watch.borrowers.Delete(watch) })
+	own := *lent
+	own.group = l.options.Group
+
+	return &own, nil
 }
 
 func (l *link) prepare(ctx context.Context, s *session) error {
@@ -202,7 +239,7 @@ func (l *link) prepare(ctx context.Context, s *session) error {
 		dbus.WithMatchMember("NameOwnerChanged"), dbus.WithMatchArg(0, l.peer),
 	}
 	for _, match := range append([][]dbus.MatchOption{own}, l.matches...) {
-		if err := s.conn.AddMatchSignalContext(ctx, match...); err != nil {
+		if err := s.addMatch(ctx, match...); err != nil {
 			return fmt.Errorf("listen to %s: %w", l.peer, err)
 		}
 	}
@@ -224,10 +261,7 @@ type object struct {
 
 // call calls a method and waits for the reply, for at most callTimeout.
 func (s *session) call(ctx context.Context, to object, method string, args ...any) *dbus.Call {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-
-	return s.conn.Object(to.destination, to.path).CallWithContext(ctx, method, 0, args...)
+	return s.callBatch(ctx, []request{{to, method, args}})[0]
 }
 
 // call is session.call on the current connection, for which it waits.
@@ -254,11 +288,10 @@ type request struct {
 	args   []any
 }
 
-// callAll makes the calls in batches and returns them in the order of the requests. All tasks share
-// the slots, because dbus-daemon refuses the 129th open call of a connection.
+// callAll makes the calls in batches and returns them in the order of the requests.
 func (s *session) callAll(ctx context.Context, requests []request) []*dbus.Call {
 	calls := make([]*dbus.Call, 0, len(requests))
-	for batch := range slices.Chunk(requests, callsPerSlot) {
+	for batch := range slices.Chunk(requests, callsPerBatch) {
 		calls = append(calls, s.callBatch(ctx, batch)...)
 	}
 
@@ -268,12 +301,10 @@ func (s *session) callAll(ctx context.Context, requests []request) []*dbus.Call 
 func (s *session) callBatch(ctx context.Context, requests []request) []*dbus.Call {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	select {
-	case s.callSlots <- struct{}{}:
-		defer func() { <-s.callSlots }()
-	case <-ctx.Done():
-		return slices.Repeat([]*dbus.Call{{Err: ctx.Err()}}, len(requests))
+	if err := s.openCalls.Acquire(ctx, int64(len(requests))); err != nil {
+		return slices.Repeat([]*dbus.Call{{Err: err}}, len(requests))
 	}
+	defer s.openCalls.Release(int64(len(requests)))
 	calls := lists.Map(requests, func(r request) *dbus.Call { return s.begin(ctx, r) })
 
 	return lists.Map(calls, func(call *dbus.Call) *dbus.Call { return <-call.Done })
@@ -308,6 +339,8 @@ type watcher struct {
 	// ownerChangedSignal has capacity 1 and receives when the peer's name has a new owner. It is
 	// never closed.
 	ownerChangedSignal chan struct{}
+	// borrowers has the watchers of the links that use this connection too, as keys.
+	borrowers sync.Map
 
 	mu              sync.Mutex
 	owner           string
@@ -324,6 +357,14 @@ func (w *watcher) setOwner(owner string) {
 
 // DeliverSignal implements dbus.SignalHandler.
 func (w *watcher) DeliverSignal(_, _ string, signal *dbus.Signal) {
+	detach(signal)
+	w.deliver(signal)
+	for borrower := range w.borrowers.Range {
+		borrower.(*watcher).deliver(signal)
+	}
+}
+
+func (w *watcher) deliver(signal *dbus.Signal) {
 	if signal.Sender == busName {
 		w.ownerChanged(signal)
 
@@ -333,7 +374,6 @@ func (w *watcher) DeliverSignal(_, _ string, signal *dbus.Signal) {
 	trusted := w.owner != "" && signal.Sender == w.owner
 	w.mu.Unlock()
 	if trusted && w.onSignal != nil {
-		detach(signal)
 		w.onSignal(signal)
 	}
 }

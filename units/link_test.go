@@ -28,7 +28,7 @@ func TestFailedWriteIsABrokenConnection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &session{conn: conn}
+	s := newSession(conn, "")
 	call := s.call(t.Context(), managerObject(), systemdManager+".ListUnits")
 	if !errors.Is(call.Err, syscall.EPIPE) || !s.broken(call.Err) {
 		t.Errorf("a call that could not be written: %v, broken %v", call.Err, s.broken(call.Err))

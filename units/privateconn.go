@@ -110,7 +110,7 @@ func (p *PrivateConn) session(ctx context.Context) (*session, error) {
 	for _, dial := range dialers {
 		conn, err := within(ctx, dial)
 		if err == nil {
-			p.current = &session{conn: conn, group: p.options.Group, callSlots: make(chan struct{}, maxCallSlots)}
+			p.current = newSession(conn, p.options.Group)
 
 			return p.current, nil
 		}

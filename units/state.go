@@ -205,7 +205,7 @@ func (s *session) readAll(ctx context.Context, listed []string) (map[string]*sta
 	var calls []*dbus.Call
 	for i := range listed {
 		if i == len(calls) { // batch by batch, so that a systemd that hangs costs one time limit
-			calls = append(calls, s.callBatch(ctx, requests[i:min(i+callsPerSlot, len(requests))])...)
+			calls = append(calls, s.callBatch(ctx, requests[i:min(i+callsPerBatch, len(requests))])...)
 		}
 		var properties map[string]dbus.Variant
 		err := calls[i].Store(&properties)

@@ -93,7 +93,7 @@ func (w *statusWatch) subscribe(ctx context.Context, s *session, service string)
 	if w.isWatching(s.conn, path) {
 		return nil
 	}
-	err := s.conn.AddMatchSignalContext(ctx, dbus.WithMatchSender(systemdName), dbus.WithMatchObjectPath(path),
+	err := s.addMatch(ctx, dbus.WithMatchSender(systemdName), dbus.WithMatchObjectPath(path),
 		dbus.WithMatchInterface(propertiesInterface), dbus.WithMatchMember("PropertiesChanged"), dbus.WithMatchArg(0, serviceInterface))
 	if err != nil {
 		return fmt.Errorf("watch the status of %s: %w", service, err)

@@ -176,12 +176,11 @@ func (s *System) Inhibit(ctx context.Context) error {
 	if !s.startRetake() {
 		return nil
 	}
-	session, err := s.link.session(ctx)
-	if err != nil {
+	if _, err := s.link.session(ctx); err != nil {
 		return fmt.Errorf("take the delay inhibitor: %w", err)
 	}
 
-	return s.take(ctx, session)
+	return s.take(ctx)
 }
 
 // missing reports whether the inhibitor should be held but is not, or may be unknown to a restarted
@@ -194,7 +193,7 @@ func (s *System) missing() bool {
 }
 
 // take requests an inhibitor, unless another goroutine just got one. The request outlasts ctx, so that a late reply has an owner.
-func (s *System) take(ctx context.Context, session *session) error {
+func (s *System) take(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	done := make(chan error, 1) // buffered, because the caller may be gone
@@ -202,7 +201,7 @@ func (s *System) take(ctx context.Context, session *session) error {
 	case s.taking <- struct{}{}:
 		go func() {
 			defer func() { <-s.taking }()
-			done <- s.request(session.address)
+			done <- s.request(s.link.options.address())
 		}()
 	case <-ctx.Done():
 	}
@@ -265,7 +264,7 @@ func (s *System) closeLock(mayStayKept bool) error {
 
 // renew takes a new inhibitor on a new connection or after a restart of logind. Without a reply the
 // old one is kept, because a running logind that has left the bus still honors it.
-func (s *System) renew(ctx context.Context, session *session) error {
+func (s *System) renew(ctx context.Context, _ *session) error {
 	s.mu.Lock()
 	s.kind = ""
 	s.lockStale = true
@@ -273,7 +272,7 @@ func (s *System) renew(ctx context.Context, session *session) error {
 	if !s.startRetake() {
 		return nil
 	}
-	if err := s.take(ctx, session); err != nil {
+	if err := s.take(ctx); err != nil {
 		s.link.options.logger().WarnContext(ctx, "inhibitor not renewed", slog.Any("error", err))
 	}
 
@@ -302,8 +301,8 @@ func (s *System) retake(ctx context.Context) {
 			if !async.Sleep(ctx, inhibitInterval) {
 				return
 			}
-			if session, err := s.link.session(ctx); err == nil {
-				_ = s.take(ctx, session) // retried after inhibitInterval
+			if _, err := s.link.session(ctx); err == nil {
+				_ = s.take(ctx) // retried after inhibitInterval
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"sync"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/base/atomicfile"
@@ -33,6 +34,8 @@ type configFiles struct {
 	// system and runDir serve the checks of the resource agents.
 	system *units.System
 	runDir string
+	// scanning is that of the machine.
+	scanning *sync.Mutex
 }
 
 func (f configFiles) main() string { return filepath.Join(f.dir, names.ConfigName) }

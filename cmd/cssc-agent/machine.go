@@ -17,6 +17,8 @@ import (
 // machine is what the groups of the process share.
 type machine struct {
 	port serfcmm.SharedPort
+	// systemd is the driver of the default group.
+	systemd *units.Driver
 	// groups maps the name of each named group to its *node. hung has those whose loops have stopped pinging.
 	groups, hung sync.Map
 	// alerts maps the unit of each alert to a channel that is full while it runs.
@@ -26,6 +28,9 @@ type machine struct {
 	reloading chan struct{}
 	reloads   atomic.Uint64
 	reloaded  uint64
+
+	// scanning lets one group at a time read all unit files. All do that in a takeover, and together they would delay the renewals.
+	scanning sync.Mutex
 
 	mu sync.Mutex
 	// binders are the groups that need ip_nonlocal_bind now, by family.
@@ -107,6 +112,14 @@ type roleFiles struct {
 	units.RoleFiles
 
 	machine *machine
+}
+
+// RecordGenerated takes turns with the other groups.
+func (r roleFiles) RecordGenerated() (isNew bool, err error) {
+	r.machine.scanning.Lock()
+	defer r.machine.scanning.Unlock()
+
+	return r.RoleFiles.RecordGenerated()
 }
 
 // SetNonlocalBind keeps the setting while any group needs it.

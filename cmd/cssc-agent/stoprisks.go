@@ -15,7 +15,9 @@ import (
 
 // StopRisks lets "cssc-resource disks" look at the disks, which the sandbox of this process hides. If that fails, they stay risks.
 func (f configFiles) StopRisks(ctx context.Context, c *config.Config) []serviceunit.StopRisk {
+	f.scanning.Lock()
 	work := resource.WorkOf(c, nodecheck.RoleMounts("", c))
+	f.scanning.Unlock()
 	risks := work.Risks(ctx, "")
 	if !slices.ContainsFunc(risks, func(risk serviceunit.StopRisk) bool { return risk.IsDisk }) {
 		return risks

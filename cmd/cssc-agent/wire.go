@@ -77,7 +77,10 @@ func serve(ctx context.Context, s settings, complaints io.Writer) error {
 
 // serveNode runs the agent and the components around it.
 func serveNode(ctx context.Context, s settings, handler slog.Handler, level *slog.LevelVar) error {
-	n := newNode(ctx, s, slog.New(handler), "", &machine{reloading: make(chan struct{}, 1), binders: map[string][]string{}})
+	log := slog.New(handler)
+	n := newNode(ctx, s, log, "", &machine{
+		systemd: units.NewDriver(units.Options{Address: s.bus, Logger: log}), reloading: make(chan struct{}, 1), binders: map[string][]string{},
+	})
 	defer n.end()
 	incarnation, err := n.incarnation(ctx, s)
 	if err != nil {
@@ -120,13 +123,15 @@ type node struct {
 func newNode(ctx context.Context, s settings, log *slog.Logger, group string, shared *machine) *node {
 	n := &node{
 		log: log, group: group, machine: shared,
-		driver: units.NewDriver(units.Options{Address: s.bus, Logger: log, Group: group}),
+		driver: shared.systemd,
 		system: units.NewSystem(units.Options{Address: s.bus, Logger: log}),
 	}
 	n.ctx, n.fail = context.WithCancelCause(ctx)
 	n.componentContext, n.stop = context.WithCancel(context.WithoutCancel(ctx))
 	if group == "" { // it waits for the other groups
 		keepInhibitor(n.system)
+	} else {
+		n.driver = shared.systemd.ForGroup(group, log)
 	}
 	n.start("talk to systemd", n.driver.Run)
 	n.start("talk to logind", n.system.Run)
@@ -198,7 +203,8 @@ func (n *node) wire(ctx context.Context, s settings, handler slog.Handler, level
 	options.Digest = func() string { return config.Digest(s.configDir) }
 	source := endpointSource{&n.backend, n}
 	n.endpointServer = endpoints.New(endpoints.Options{Source: source, Groups: source, Log: n.log})
-	files := configFiles{s.configDir, n.peerNode.Load, func() []netip.Addr { return n.backend.MigratingAddresses() }, n.system, s.runDir}
+	migrating := func() []netip.Addr { return n.backend.MigratingAddresses() }
+	files := configFiles{s.configDir, n.peerNode.Load, migrating, n.system, s.runDir, &n.machine.scanning}
 	p := &options.Ports
 	foreign := units.Foreign{System: n.system}
 	p.Bus = &busAdapter{n.server, n.endpointServer}

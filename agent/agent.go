@@ -119,7 +119,7 @@ func New(options Options) *Agent {
 	if options.Digest == nil {
 		options.Digest = func() string { return "" }
 	}
-	family := &host.Family{}
+	family := &host.Family{Turn: make(chan struct{}, 1)}
 	a := &Agent{loop: newLoop(options, "", family)}
 	a.cluster = a
 	a.groups = &groupRunner{cluster: a, ports: options.Ports.Groups}

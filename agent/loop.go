@@ -139,7 +139,7 @@ func (l *loop) processQueue() {
 			return
 		}
 		l.eventful = true
-		l.processBatch(l.now)
+		l.processInTurn()
 		if len(l.Queue) == 0 {
 			l.readClocks()
 			l.timers.ArmAfterBatch(l.now.Add(resync.IdleInterval))

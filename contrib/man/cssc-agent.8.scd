@@ -29,7 +29,7 @@ Restarting or upgrading the agent stops no service and changes no role. But a ma
 _restart_grace_ if the agent was stopped, within one lease if it was killed. *cssc-guard*(8) then ends the services of the role, without a
 _demote_ for callbacks, and the vice takes over. With one or two voters the lease does not end, but with _two_node = "fence"_ the vice
 *powers the master off* after the same time, and with _"available"_ the guard acts at most one lease after _restart_grace_. Run *cssc pause*
-before work on the agent.
+before work on the agent. An agent that can open no more files restarts by itself.
 
 After a stop, the guard first asks systemd to stop the services, all at once. They have 0.3 leases until it kills them, or the time until
 the power-off. In an _"available"_ pair whose other node is unreachable or locked, they have their own stop time, unless *self_fence* or

@@ -17,13 +17,15 @@ import (
 )
 
 // Family connects the loops of one agent: that of the default group, which also stands for the cluster and the machine, and one for each
-// other group. No loop waits for another. Each publishes what the others need, and wakes them.
+// other group. No loop waits for an answer of another. Each publishes what the others need, and wakes them.
 type Family struct {
 	Cluster *Host
 	// Health, Machine and Agreed are published by Cluster. Health has the checks and units that count for every group.
 	Health  atomic.Pointer[machine.ChecksObserved]
 	Machine atomic.Pointer[grouping.Machine]
 	Agreed  atomic.Pointer[Agreed]
+	// Turn has capacity 1, and is full while a loop processes a batch.
+	Turn chan struct{}
 	// Forget makes this node a new voter in every group. It is for tasks.
 	Forget func(ctx context.Context, by string) error
 

@@ -711,8 +711,8 @@ HTTP endpoints for load balancers and monitoring, see *cssc-agent*(8) and *cssc-
 
 # [compat]
 
-Any key is accepted in this table, and all but one are ignored. The journal and *cssc doctor* name the ignored keys, and _upgrade.md_ says
-what they did in version 0.7.
+Any key is accepted in this table, and all but one are ignored. The journal and *cssc doctor* name the ignored keys. This page of version 0.7
+explains them, and _upgrade.md_ those that may need a step.
 
 *convert_numbers*
 	If true, a resource agent gets an unquoted number in its shortest decimal form: 1.10, 4.0, 0x1F and 0o750 as 1.1, 4, 31 and 488.

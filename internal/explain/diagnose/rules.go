@@ -1,7 +1,6 @@
 package diagnose
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
@@ -121,7 +120,11 @@ func restartByHand(d *levels.Decision, node levels.NodeID) string {
 
 // reviewOrRestart covers both causes, because only an operator can tell a wrong check from a broken service.
 func reviewOrRestart(d *levels.Decision, node levels.NodeID) string {
-	return cmp.Or(restartByHand(d, node), advice.ReviewCheck)
+	if d.Unit == "" {
+		return advice.ReviewCheck
+	}
+
+	return advice.ReviewCheck + "; if the service is broken: " + serviceunit.RestartCommand(d.Unit) + " --node " + string(node)
 }
 
 func sharedStep(d *levels.Decision, node levels.NodeID) string {

@@ -63,6 +63,18 @@ func (l *loop) afterFeatures(levels.Instant) {
 	l.Role.SendReadiness()
 	l.Role.Send()
 	l.publishState()
+	l.restartIfOutOfFiles()
+}
+
+// restartIfOutOfFiles replaces a process that could neither start a unit nor hand over. Any group may notice that, but only the end of the
+// default group ends the process.
+func (l *loop) restartIfOutOfFiles() {
+	if l.Disk.IsOutOfFiles() && !l.Family.IsOutOfFiles.Swap(true) {
+		l.Family.Cluster.Wake()
+	}
+	if l.Group == "" && l.Family.IsOutOfFiles.Load() && !l.Restart.IsPlanned() {
+		l.Restart.Plan("because it can open no more files")
+	}
 }
 
 // pingWatchdog tells systemd that the agent works, if the machine keeps its invariants.

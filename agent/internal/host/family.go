@@ -26,6 +26,8 @@ type Family struct {
 	Agreed  atomic.Pointer[Agreed]
 	// Turn has capacity 1, and is full while a loop processes a batch.
 	Turn chan struct{}
+	// IsOutOfFiles is set by the first loop that can open no more files.
+	IsOutOfFiles atomic.Bool
 	// Forget makes this node a new voter in every group. It is for tasks.
 	Forget func(ctx context.Context, by string) error
 

@@ -68,9 +68,6 @@ func (r *Restart) Deadline() levels.Instant { return min(r.endDeadline(), r.plan
 
 // Follow begins a planned restart, and ends the wait for the voters in time.
 func (r *Restart) Follow(now levels.Instant) {
-	if r.Disk.IsOutOfFiles() && !r.IsPlanned() { // it could neither start a unit nor hand over, and a new process has none open
-		r.Plan("because it can open no more files")
-	}
 	r.followWait(now)
 	r.beginPlanned(now)
 	if now >= r.endDeadline() {

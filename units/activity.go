@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/godbus/dbus/v5"
-
 	"github.com/cssc-ha/cssc/internal/linux/process"
 )
 
@@ -38,7 +36,7 @@ func (s *System) Activity(ctx context.Context, unit string) (Activity, error) {
 		if part, _, _ := s.readActivity(ctx, subunits[i]); (&state{activeState: part.ActiveState}).active() {
 			found.ActiveState = part.ActiveState
 			found.Age = min(found.Age, part.Age)
-			found.CPUTime = found.CPUTime + part.CPUTime
+			found.CPUTime += part.CPUTime
 			found.IsOccupied = found.IsOccupied || part.IsOccupied
 			found.IsDormant = found.IsDormant && part.IsDormant
 			found.StartTime = max(found.StartTime, part.StartTime)
@@ -52,7 +50,7 @@ func (s *System) Activity(ctx context.Context, unit string) (Activity, error) {
 // readActivity reads the states in one call, so that they belong together.
 func (s *System) readActivity(ctx context.Context, unit string) (found Activity, subunits []string, err error) {
 	session, err := s.link.session(ctx)
-	var all map[string]dbus.Variant
+	var all propertyValues
 	if err == nil {
 		err = session.call(ctx, unitObject(unit), propertiesGetAll, unitInterface).Store(&all)
 	}
@@ -75,7 +73,7 @@ func (s *System) readActivity(ctx context.Context, unit string) (found Activity,
 	}
 	if stop, isStated := limit("Stop"); properties["SendSIGKILL"].Value() == false {
 		found.StopTime = max(stop, defaultStopTime)
-	} else if isStated || stop > defaultStopTime && unitType(unit) == "service" {
+	} else if isStated || stop > defaultStopTime && isService(unit) {
 		found.StopTime = stop
 	}
 	processes, _ := session.listProcesses(ctx, unit) // an unloaded unit has none

@@ -75,7 +75,7 @@ func TestRemovedAddressIsNotReadByProperty(t *testing.T) {
 	if err != nil || len(ended) != 1 || ended[0].Outcome != levels.OutcomeDone {
 		t.Errorf("got %v, %v; want it stopped", ended, err)
 	}
-	if members, err := newPrivateConn(t, f).MasterMembersWith(limited(t), []string{testAddressUnit}); err != nil || len(members) > 0 {
+	if members, err := newPrivateConn(t, f).MasterMembers(limited(t), []string{testAddressUnit}); err != nil || len(members) > 0 {
 		t.Errorf("the guard got %v, %v; want no member", members, err)
 	}
 	if f.count("Get ") > 0 || f.count("GetAll") > 1 {

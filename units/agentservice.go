@@ -47,7 +47,7 @@ func (AgentService) Disable(ctx context.Context) error {
 
 func changeAgentLinks(ctx context.Context, method string, args ...any) error {
 	return Attacher{}.with(ctx, func(ctx context.Context, s *session) error {
-		if err := s.call(ctx, managerObject(), systemdManager+"."+method, args...).Err; err != nil {
+		if err := callManager(ctx, s, method, args...).Err; err != nil {
 			return err
 		}
 
@@ -87,7 +87,7 @@ func (AgentService) Stop(ctx context.Context) error {
 // runUnitJob returns the state of a unit after the job of a method.
 func runUnitJob(ctx context.Context, method, unit string) (st *state, _ error) {
 	err := Attacher{}.with(ctx, func(ctx context.Context, s *session) error {
-		if err := s.call(ctx, managerObject(), systemdManager+"."+method, unit, "replace").Err; err != nil {
+		if err := callManager(ctx, s, method, unit, "replace").Err; err != nil {
 			return err
 		}
 

@@ -126,7 +126,7 @@ func (s *session) runAlertCommand(ctx context.Context, action alert.Action, path
 // runAlertUnit starts a service of the operator, which reads the variables from a file.
 func (s *session) runAlertUnit(ctx context.Context, action alert.Action, path string, environment []string) error {
 	manage := func(method string, more ...any) error {
-		if err := s.call(ctx, managerObject(), systemdManager+"."+method, append([]any{action.Unit}, more...)...).Err; err != nil {
+		if err := callManager(ctx, s, method, append([]any{action.Unit}, more...)...).Err; err != nil {
 			return fmt.Errorf("start %s: %w", action.Unit, err)
 		}
 
@@ -158,7 +158,7 @@ func (s *session) runAlertUnit(ctx context.Context, action alert.Action, path st
 		return err
 	}
 	if err := await(); errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-		return errors.Join(alertTimeout(action), s.call(ctx, managerObject(), systemdManager+".StopUnit", action.Unit, "replace").Err)
+		return errors.Join(alertTimeout(action), callManager(ctx, s, "StopUnit", action.Unit, "replace").Err)
 	} else if err != nil {
 		return err
 	}

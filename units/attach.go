@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
@@ -129,7 +128,7 @@ func obstacleOf(st *state) string {
 	case st.loadState != "loaded":
 		return fmt.Sprintf("its unit file is not valid (%s); see: systemd-analyze verify %s",
 			cmp.Or(st.loadError, st.loadState), shell.Quote(st.id))
-	case st.unitFileState == "generated" && unitType(st.id) != "service" || st.unitFileState == "transient":
+	case st.unitFileState == "generated" && !isService(st.id) || st.unitFileState == "transient":
 		return fmt.Sprintf("its unit file is %s and cannot be enabled; write one to %s", st.unitFileState, systemFolder)
 	default:
 		return ""
@@ -141,7 +140,7 @@ func (a Attacher) enabledAt(name string) []levels.Target {
 	var out []levels.Target
 	for _, path := range a.links() {
 		folder := filepath.Base(filepath.Dir(path))
-		target, own := parseTarget(strings.TrimSuffix(folder, filepath.Ext(folder)))
+		target, own := parseTarget(folderUnit(folder))
 		if own && filepath.Base(path) == name {
 			out = append(out, target)
 		}
@@ -219,7 +218,7 @@ func (a Attacher) links() []string {
 		// The only error is a malformed pattern.
 		folders, _ := filepath.Glob(filepath.Join(a.Root, systemFolder, names.UnitPrefix+"*"+targetSuffix+"."+kind))
 		for _, folder := range folders {
-			if _, own := parseTarget(strings.TrimSuffix(filepath.Base(folder), "."+kind)); !own {
+			if _, own := parseTarget(folderUnit(filepath.Base(folder))); !own {
 				continue
 			}
 			entries, _ := os.ReadDir(folder) // an unreadable directory counts as empty

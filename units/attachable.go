@@ -24,12 +24,5 @@ func (a Attacher) Attachable() []string {
 
 // Attached returns the units that [Attacher.Detach] would remove from a level, sorted.
 func (a Attacher) Attached() []string {
-	return sortedSet(append(a.withDropIn(), lists.Map(a.links(), filepath.Base)...))
-}
-
-// withDropIn returns the units that have the drop-in of cssc attach.
-func (a Attacher) withDropIn() []string {
-	paths, _ := filepath.Glob(a.dropIn("*")) // the only error is a malformed pattern
-
-	return lists.Map(paths, func(path string) string { return strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d") })
+	return lists.Union(unitsWithDropIn(a.Root, systemFolder, attachDropIn), lists.Map(a.links(), filepath.Base))
 }

@@ -172,7 +172,7 @@ func removeFile(path string) error {
 // example after systemctl disable.
 func (a Attacher) disabled() []Finding {
 	var out []Finding
-	for _, name := range a.withDropIn() {
+	for _, name := range unitsWithDropIn(a.Root, systemFolder, attachDropIn) {
 		for _, text := range a.attachment(name).targets {
 			if target, own := parseTarget(text); own && !exists(filepath.Join(a.Root, systemFolder, text+".wants", name)) {
 				out = append(out, Finding{

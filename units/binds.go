@@ -142,7 +142,7 @@ func startOrder(target levels.Target) int {
 func (t *tree) boundAddresses(unit string) map[netip.Addr]bindPlace {
 	places := map[netip.Addr]bindPlace{}
 	for _, option := range t.options(unit) {
-		if option.Name == "FreeBind" && slices.Contains([]string{"1", "yes", "true", "on"}, option.Value) {
+		if option.Name == "FreeBind" && isTrue(option.Value) {
 			return places
 		}
 	}
@@ -180,7 +180,7 @@ func addBindPlaces(places map[netip.Addr]bindPlace, path, text string) {
 // settingsFiles returns the files in /etc that are named after the first word of a service, such as "redis" of redis-server.service.
 func (t *tree) settingsFiles(unit string) []string {
 	end := strings.IndexAny(unit, "-@.")
-	if end <= 0 || unitType(unit) != "service" || strings.HasPrefix(unit, names.UnitPrefix) || strings.HasPrefix(unit, "systemd-") {
+	if end <= 0 || !isService(unit) || strings.HasPrefix(unit, names.UnitPrefix) || strings.HasPrefix(unit, "systemd-") {
 		return nil
 	}
 	var paths []string

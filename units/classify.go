@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/godbus/dbus/v5"
-
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/plaintext"
 	"github.com/cssc-ha/cssc/levels"
@@ -122,7 +120,7 @@ func (s *session) failureReason(ctx context.Context, name string, state *state) 
 
 // typeProperties returns the property Result of a unit and, if it is a service, the given ones.
 // Properties that systemd does not return are missing.
-func (s *session) typeProperties(ctx context.Context, name string, ofService ...string) map[string]dbus.Variant {
+func (s *session) typeProperties(ctx context.Context, name string, ofService ...string) propertyValues {
 	iface, ok := unitTypes()[unitType(name)]
 	if !ok {
 		return nil
@@ -136,6 +134,11 @@ func (s *session) typeProperties(ctx context.Context, name string, ofService ...
 	return properties
 }
 
+// serviceValue returns one property of a service. It is zero for another unit, and if systemd does not answer.
+func serviceValue[T any](ctx context.Context, s *session, unit, name string) T {
+	return value[T](s.typeProperties(ctx, unit, name), name)
+}
+
 // The codes of waitid(2), as ExecMainCode contains them.
 const (
 	codeExited = 1
@@ -144,7 +147,7 @@ const (
 )
 
 // ownReason returns what a service has reported about its failure with STATUS= and ERRNO=, see sd_notify(3).
-func ownReason(properties map[string]dbus.Variant) string {
+func ownReason(properties propertyValues) string {
 	text := value[string](properties, "StatusText")
 	if value[int32](properties, "StatusErrno") == 0 || text == "" {
 		return ""
@@ -156,7 +159,7 @@ func ownReason(properties map[string]dbus.Variant) string {
 // maxOwnReason bounds the text that a service reports, in bytes.
 const maxOwnReason = 300
 
-func resultText(properties map[string]dbus.Variant, state *state) string {
+func resultText(properties propertyValues, state *state) string {
 	code := value[int32](properties, "ExecMainCode")
 	status := value[int32](properties, "ExecMainStatus")
 	phase := "start"

@@ -70,7 +70,7 @@ func NewDriver(options Options) *Driver {
 	d := &Driver{
 		link: newLink(options, systemdName), jobs: newJobTracker(), pollInterval: defaultPollInterval,
 		changed: make(chan struct{}, 1), reloads: make(chan bool, 1),
-		restarts: restartWatch{histories: map[string]*restartHistory{}},
+		restarts: restartWatch{histories: map[dbus.ObjectPath]*restartHistory{}},
 		servers:  serverWatch{all: map[string]*server{}, createdAt: monotonicNow()},
 		packages: func(units []packagelock.Unit) levels.PackageActivity { return packagelock.Activity("/", units...) },
 	}
@@ -137,7 +137,7 @@ func (d *Driver) notifyChanged() {
 // subscribe requests all signals of PID 1. Without it, PID 1 reports only the jobs that this
 // connection requested, and not their dependencies.
 func (d *Driver) subscribe(ctx context.Context, s *session) error {
-	err := s.call(ctx, managerObject(), systemdManager+".Subscribe").Err
+	err := callManager(ctx, s, "Subscribe").Err
 	if err != nil && !isRemote(err, systemdName+".AlreadySubscribed") {
 		return fmt.Errorf("subscribe to systemd: %w", err)
 	}
@@ -191,7 +191,7 @@ func (d *Driver) handleSignal(signal *dbus.Signal) {
 
 // noteCanceledJob has a watched unit read again. A stop may have replaced its restart, which changes no state.
 func (d *Driver) noteCanceledJob(unit string) {
-	isWatched := d.watch.contains(dbus.ObjectPath(busPath(unit)))
+	isWatched := d.watch.contains(busPath(unit))
 	if isWatched || d.jobs.hasTasks() {
 		d.link.ends.noteCancellation(unit, monotonicNow())
 	}
@@ -202,13 +202,13 @@ func (d *Driver) noteCanceledJob(unit string) {
 }
 
 func (d *Driver) handleProperties(signal *dbus.Signal) {
-	changed, _ := argument[map[string]dbus.Variant](signal, 1)
+	changed, _ := argument[propertyValues](signal, 1)
 	activeState := value[string](changed, "ActiveState")
-	isHolder := signal.Path == unitObject(addressunit.Holder).path
+	isHolder := signal.Path == busPath(addressunit.Holder)
 	if activeState != "" {
 		st := parseState(changed)
 		d.link.ends.observe(signal.Path, st)
-		isRestarted := d.watch.contains(signal.Path) && d.restarts.observe(string(signal.Path), st)
+		isRestarted := d.watch.contains(signal.Path) && d.restarts.observe(signal.Path, st)
 		hasChanged := d.watch.unitChanged(signal.Path, st) || d.guardChanged(signal.Path, activeState)
 		if hasChanged || (isRestarted || isHolder) && !d.watch.isSuspended() {
 			d.notifyChanged()
@@ -222,7 +222,7 @@ func (d *Driver) handleProperties(signal *dbus.Signal) {
 }
 
 func (d *Driver) guardPath() dbus.ObjectPath {
-	return unitObject(names.UnitOf(d.link.options.Group, names.GuardUnit)).path
+	return busPath(names.UnitOf(d.link.options.Group, names.GuardUnit))
 }
 
 // guardChanged reports whether a signal says that the guard has become active, or is no longer active.

@@ -71,7 +71,7 @@ func (w *endWatch) store(path dbus.ObjectPath, r endRecord) {
 func (w *endWatch) noteCancellation(unit string, at monotonic) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	path := unitObject(unit).path
+	path := busPath(unit)
 	r := w.records[path]
 	r.canceledAt = at
 	w.store(path, r)
@@ -81,7 +81,7 @@ func (w *endWatch) canceledAt(unit string) monotonic {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	return w.records[unitObject(unit).path].canceledAt
+	return w.records[busPath(unit)].canceledAt
 }
 
 func (w *endWatch) listenFrom(since monotonic) {
@@ -116,7 +116,7 @@ func (w *endWatch) observe(path dbus.ObjectPath, st *state) {
 func (w *endWatch) jobFailed(unit string, job uint32) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if path := unitObject(unit).path; w.records[path].stopJob == job {
+	if path := busPath(unit); w.records[path].stopJob == job {
 		r := w.records[path]
 		r.cause = endUnasked
 		w.store(path, r)
@@ -127,7 +127,7 @@ func (w *endWatch) jobFailed(unit string, job uint32) {
 func (w *endWatch) causeOf(st *state) endCause {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	path := unitObject(st.id).path
+	path := busPath(st.id)
 	r := w.records[path]
 	switch {
 	case r.cause != endUnseen && r.run == st.inactiveExit, r.cause == endAsked && st.inactiveExit == 0:

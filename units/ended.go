@@ -13,6 +13,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -68,7 +69,7 @@ func (w *unitWatch) takeRestarts(states map[string]*state) (members []levels.Mem
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, unit := range sortedUnits(states) {
-		if states[unit].active() && slices.Contains(w.bounced, unitObject(unit).path) {
+		if states[unit].active() && slices.Contains(w.bounced, busPath(unit)) {
 			members = append(members, levels.Member{Unit: unit, Outcome: levels.OutcomeWaiting, Reason: reasonInterrupted, IsRequested: true})
 		}
 	}
@@ -93,7 +94,7 @@ func (w *unitWatch) watch(conn *dbus.Conn, units []string) (ended []levels.Membe
 	next := make(map[dbus.ObjectPath]coarseState, len(units))
 	same := w.conn == conn && !w.isQuiet && len(units) == len(w.states)
 	for _, unit := range units {
-		path := dbus.ObjectPath(busPath(unit))
+		path := busPath(unit)
 		was, watched := w.states[path]
 		next[path] = was
 		same = same && watched
@@ -119,7 +120,7 @@ func (w *unitWatch) store(states map[string]*state, ended []levels.Member) {
 		return
 	}
 	for unit, st := range states {
-		w.states[dbus.ObjectPath(busPath(unit))] = st.coarse()
+		w.states[busPath(unit)] = st.coarse()
 	}
 	w.ended = slices.Clone(ended)
 }
@@ -190,13 +191,14 @@ func (d *Driver) Ended(ctx context.Context, units []string) ([]levels.Member, er
 }
 
 func (d *Driver) endedUnits(ctx context.Context, s *session, units []string) (_ []levels.Member, err error) {
+	defer prefixError(&err, "read members")
 	ended, known := d.watch.watch(s.conn, units)
 	if !known {
 		var states map[string]*state
 		if states, ended, err = s.readEnded(ctx, units); err != nil {
 			d.watch.forget()
 
-			return nil, fmt.Errorf("read members: %w", err)
+			return nil, err
 		}
 		for unit, st := range states {
 			if st.waitsForRestart() {
@@ -215,20 +217,20 @@ func (d *Driver) endedUnits(ctx context.Context, s *session, units []string) (_ 
 	}
 	restarting, err := d.restartingMembers(ctx, s, units)
 	if err != nil {
-		return nil, fmt.Errorf("read members: %w", err)
+		return nil, err
 	}
 	lost, err := d.lostAddresses(ctx, s, units)
 	if err != nil {
-		return nil, fmt.Errorf("read members: %w", err)
+		return nil, err
 	}
 
 	ended = append(ended, lost...)
 	ended = slices.DeleteFunc(ended, func(member levels.Member) bool { // the history of its restarts says more
 		return member.Outcome == levels.OutcomeWaiting &&
-			slices.ContainsFunc(restarting, func(other levels.Member) bool { return other.Unit == member.Unit })
+			slices.ContainsFunc(restarting, isMemberNamed(member.Unit))
 	})
 	for _, member := range restarting {
-		if !slices.ContainsFunc(ended, func(other levels.Member) bool { return other.Unit == member.Unit }) {
+		if !slices.ContainsFunc(ended, isMemberNamed(member.Unit)) {
 			ended = append(ended, member)
 		}
 	}
@@ -242,7 +244,7 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 	if err != nil {
 		return nil, nil, err
 	}
-	whole, err := s.readAll(ctx, slices.DeleteFunc(slices.Clone(units), func(unit string) bool { return states[unit].active() }))
+	whole, err := s.readAll(ctx, lists.Filter(units, func(unit string) bool { return !states[unit].active() }))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -308,12 +310,12 @@ func (s *session) isBoundBy(ctx context.Context, unit string) bool {
 	return slices.ContainsFunc(value[[]string](found, "BoundBy"), func(bound string) bool { return slices.Contains(needs, bound) })
 }
 
-func hasExitedAtOnce(st *state, properties map[string]dbus.Variant) bool {
+func hasExitedAtOnce(st *state, properties propertyValues) bool {
 	return value[string](properties, "Result") == "exit-code" && st.activeExit.since(st.activeEnter) < minRunTime
 }
 
 // endProperties returns those that classifyEnd needs.
-func (s *session) endProperties(ctx context.Context, unit string, st *state) map[string]dbus.Variant {
+func (s *session) endProperties(ctx context.Context, unit string, st *state) propertyValues {
 	if st.activeState != "failed" && st.inactiveExit == 0 { // systemd may have unloaded it, and would load it for each property
 		return nil
 	}
@@ -344,7 +346,7 @@ const (
 
 // classifyEnd returns the outcome of a started unit that is no longer active. It is done after a stop job or an announced exit, and if
 // nothing shows the cause. It is waiting if the unit has finished its task, or will be started when it is needed. Otherwise it is failed.
-func classifyEnd(unit string, s *state, properties map[string]dbus.Variant, cause endCause) (levels.Outcome, string) {
+func classifyEnd(unit string, s *state, properties propertyValues, cause endCause) (levels.Outcome, string) {
 	if s.activeState == "failed" && addressunit.Is(unit) && value[string](properties, "Type") == "oneshot" {
 		cause = endUnasked // the holder stops the unit of an address that it has lost, and the stop command then fails with the reason
 	}
@@ -352,18 +354,18 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant, caus
 		return classifyFailed(s, properties, cause)
 	}
 	result := value[string](properties, "Result")
-	isService := unitType(unit) == "service"
+
 	isOneshot := value[string](properties, "Type") == "oneshot"
 	remains := value[bool](properties, "RemainAfterExit")
 	isSkipped := result == "exec-condition" || !s.conditionMet && s.conditionAt > s.activeExit
 	switch {
-	case isSkipped && !isOneshot && len(s.triggeredBy) == 0 && isService: // a start has followed the stop
+	case isSkipped && !isOneshot && len(s.triggeredBy) == 0 && isService(unit): // a start has followed the stop
 		return levels.OutcomeFailed, conditionUnmet
 	case cause != endAsked && s.hidesFailedRestart():
 		return levels.OutcomeFailed, "its last start has failed"
 	case isOneshot && !remains:
 		return levels.OutcomeWaiting, ""
-	case cause == endAsked, s.hasAnnouncedExit(properties), !isService, remains: // no exit of a process ends the last two
+	case cause == endAsked, s.hasAnnouncedExit(properties), !isService(unit), remains: // no exit of a process ends the last two
 		return levels.OutcomeDone, stoppedOnRequest
 	case cause == endUnseen && !s.hasExitedWhileActive(properties):
 		return levels.OutcomeDone, advice.EndUnseen
@@ -376,7 +378,7 @@ func classifyEnd(unit string, s *state, properties map[string]dbus.Variant, caus
 
 // classifyFailed is classifyEnd for a unit in the state failed, in which a stop can end too. A job does not count if it has followed a
 // crash, because systemd also passes the stop of a bound unit back to the crashed one.
-func classifyFailed(s *state, properties map[string]dbus.Variant, cause endCause) (levels.Outcome, string) {
+func classifyFailed(s *state, properties propertyValues, cause endCause) (levels.Outcome, string) {
 	text := resultText(properties, s)
 	hasCrashed := s.hasExitedWhileActive(properties) && value[int32](properties, "ExecMainStatus") != 0
 	switch {
@@ -391,7 +393,7 @@ func classifyFailed(s *state, properties map[string]dbus.Variant, cause endCause
 }
 
 // hasExitedWhileActive reports whether the main process has ended before the unit began to stop.
-func (s *state) hasExitedWhileActive(properties map[string]dbus.Variant) bool {
+func (s *state) hasExitedWhileActive(properties propertyValues) bool {
 	exit := stamp(properties, "ExecMainExitTimestampMonotonic")
 
 	return exit > max(s.inactiveExit, s.activeEnter) && exit <= s.activeExit
@@ -399,7 +401,7 @@ func (s *state) hasExitedWhileActive(properties map[string]dbus.Variant) bool {
 
 // hasAnnouncedExit reports whether a service has sent STOPPING=1, and then exited with status 0. systemd shows that only by leaving the
 // state active before the exit. With Type=dbus, it also does that when the service loses its name.
-func (s *state) hasAnnouncedExit(properties map[string]dbus.Variant) bool {
+func (s *state) hasAnnouncedExit(properties propertyValues) bool {
 	mayAnnounce := cmp.Or(value[string](properties, "NotifyAccess"), "none") != "none" && value[string](properties, "Type") != "dbus"
 	isClean := value[int32](properties, "ExecMainCode") == codeExited && value[int32](properties, "ExecMainStatus") == 0
 
@@ -407,7 +409,7 @@ func (s *state) hasAnnouncedExit(properties map[string]dbus.Variant) bool {
 }
 
 // exitText says how the main process has ended. systemd knows that only of its own children.
-func exitText(properties map[string]dbus.Variant) string {
+func exitText(properties propertyValues) string {
 	switch status := value[int32](properties, "ExecMainStatus"); value[int32](properties, "ExecMainCode") {
 	case codeExited:
 		return fmt.Sprintf("exited with status %d", status)
@@ -432,8 +434,13 @@ func isStopResult(result string) bool {
 }
 
 // reachedRuntimeLimit reports whether systemd stopped the service because of RuntimeMaxSec=.
-func (s *state) reachedRuntimeLimit(properties map[string]dbus.Variant) bool {
+func (s *state) reachedRuntimeLimit(properties propertyValues) bool {
 	limit := stamp(properties, "RuntimeMaxUSec")
 
 	return value[string](properties, "Result") == "timeout" && limit > 0 && s.activeExit > s.activeEnter && s.activeExit-s.activeEnter >= limit
+}
+
+// isMemberNamed returns a test for the member of a unit.
+func isMemberNamed(unit string) func(levels.Member) bool {
+	return func(member levels.Member) bool { return member.Unit == unit }
 }

@@ -32,3 +32,10 @@ func newUnitError(unit string, reply error) *UnitError {
 
 // Error returns the name of the unit and the error text of systemd.
 func (e *UnitError) Error() string { return fmt.Sprintf("unit %s: %s", e.Unit, e.Message) }
+
+// prefixError is deferred by a function whose errors all begin with the same words.
+func prefixError(err *error, prefix string) {
+	if *err != nil {
+		*err = fmt.Errorf("%s: %w", prefix, *err)
+	}
+}

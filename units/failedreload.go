@@ -9,7 +9,7 @@ func (d *Driver) FailedReload(ctx context.Context, units []string) string {
 		return ""
 	}
 	for _, unit := range units {
-		if _, isKnown := d.reloaded.LoadOrStore(unit, true); isKnown || unitType(unit) != "service" {
+		if _, isKnown := d.reloaded.LoadOrStore(unit, true); isKnown || !isService(unit) {
 			continue
 		}
 		found, err := s.unitProperties(ctx, unit, "Service.ReloadResult")

@@ -191,7 +191,7 @@ func (f *fake) call(path dbus.ObjectPath, member string, args []any) ([]any, err
 func (f *fake) byNames(names []string) []any {
 	list := []unitStatus{}
 	for _, name := range names {
-		s := f.unitAt(dbus.ObjectPath(busPath(name))).state
+		s := f.unitAt(busPath(name)).state
 		one := unitStatus{
 			Name: name, LoadState: s.loadState, ActiveState: s.activeState, SubState: s.subState, Path: "/", JobPath: "/",
 		}
@@ -307,7 +307,7 @@ func (f *fake) enqueue(name, verb, mode string) ([]any, error) {
 		if u := f.units[unit]; verb == "start" && !u.state.active() && unit != name || u.hold && verb == "start" {
 			u.state.activeState, u.state.inactiveExit = "activating", monotonicNow()
 		}
-		infos = append(infos, jobInfo{f.next, dbus.ObjectPath(fmt.Sprintf("/job/%d", f.next)), unit, dbus.ObjectPath(busPath(unit)), verb})
+		infos = append(infos, jobInfo{f.next, dbus.ObjectPath(fmt.Sprintf("/job/%d", f.next)), unit, busPath(unit), verb})
 	}
 	slices.Reverse(names) // members first, then the target
 	go f.runJobs()
@@ -382,7 +382,7 @@ func (f *fake) change(name, activeState string) {
 	defer f.mu.Unlock()
 	u := f.units[name]
 	u.state.activeState, u.state.activeExit = activeState, monotonicNow()
-	_ = f.conn.Emit(dbus.ObjectPath(busPath(name)), propertiesChanged, unitInterface,
+	_ = f.conn.Emit(busPath(name), propertiesChanged, unitInterface,
 		map[string]dbus.Variant{"ActiveState": dbus.MakeVariant(activeState)}, []string{})
 }
 

@@ -32,7 +32,7 @@ func (f Foreign) Read(ctx context.Context, units []string) ([]migration.Unit, er
 		st := states[name]
 		file := ""
 		if st.loadState == "loaded" { // the property UnitFileState is cached until the next reload
-			if err := s.call(ctx, managerObject(), systemdManager+".GetUnitFileState", name).Store(&file); s.broken(err) {
+			if err := callManager(ctx, s, "GetUnitFileState", name).Store(&file); s.broken(err) {
 				return nil, fmt.Errorf("read %s: %w", name, err)
 			}
 		}
@@ -73,7 +73,7 @@ func (f Foreign) hasUnit(ctx context.Context, patterns ...string) (bool, error) 
 // running returns the rows of the units that start, run or stop. Each begins with the name.
 func (f Foreign) running(ctx context.Context, patterns ...string) (list [][]any, _ error) {
 	running := []string{"activating", "active", "deactivating"}
-	err := f.System.link.call(ctx, managerObject(), systemdManager+".ListUnitsByPatterns", running, patterns).Store(&list)
+	err := callManager(ctx, f.System.link, "ListUnitsByPatterns", running, patterns).Store(&list)
 
 	return list, err
 }
@@ -96,7 +96,7 @@ func (f Foreign) Enqueue(ctx context.Context, unit, verb string) error {
 func (f Foreign) RepeatHooks(ctx context.Context) error {
 	list, err := f.running(ctx, names.HooksUnit, names.UnitOf("*", names.HooksUnit))
 	for _, unit := range list {
-		err = errors.Join(err, f.System.link.call(ctx, managerObject(), systemdManager+".KillUnit", unit[0], "main", int32(syscall.SIGUSR1)).Err)
+		err = errors.Join(err, callManager(ctx, f.System.link, "KillUnit", unit[0], "main", int32(syscall.SIGUSR1)).Err)
 	}
 
 	return err
@@ -105,14 +105,14 @@ func (f Foreign) RepeatHooks(ctx context.Context) error {
 // SetEnabled enables or disables a unit so that a power cut does not undo it.
 func (f Foreign) SetEnabled(ctx context.Context, unit string, isEnabled bool) error {
 	verb := "disable"
-	method := ".DisableUnitFiles"
+	method := "DisableUnitFiles"
 	args := []any{[]string{unit}, false}
 	if isEnabled {
 		verb = "enable"
-		method = ".EnableUnitFiles"
+		method = "EnableUnitFiles"
 		args = append(args, false)
 	}
-	if err := f.System.link.call(ctx, managerObject(), systemdManager+method, args...).Err; err != nil {
+	if err := callManager(ctx, f.System.link, method, args...).Err; err != nil {
 		return fmt.Errorf("%s %s: %w", verb, unit, err)
 	}
 	wants, _ := filepath.Glob(systemFolder + "/*.wants") // the only error is a malformed pattern

@@ -28,11 +28,11 @@ func (f Foreign) Processes(ctx context.Context, within, program string) (found [
 		}
 		process := migration.Process{PID: one.PID, Group: one.Group, Arguments: words[1:]}
 		if unit := process.Service(); unit != "" {
-			if err := s.call(ctx, managerObject(), systemdManager+".GetUnitFileState", unit).Store(&process.UnitFileState); s.broken(err) {
+			if err := callManager(ctx, s, "GetUnitFileState", unit).Store(&process.UnitFileState); s.broken(err) {
 				return nil, fmt.Errorf("read %s: %w", unit, err)
 			}
 			process.IsMain = canEnableAgain(unit, process.UnitFileState) &&
-				value[uint32](s.typeProperties(ctx, unit, "MainPID"), "MainPID") == one.PID
+				serviceValue[uint32](ctx, s, unit, "MainPID") == one.PID
 		}
 		found = append(found, process)
 	}

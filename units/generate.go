@@ -64,10 +64,7 @@ type orderBuilder struct {
 
 func newOrderBuilder(ranges LevelRanges, installed *Installed) *orderBuilder {
 	w := &orderBuilder{specs: ranges.targetSpecs(), installed: installed, after: map[string][]string{}, before: map[string][]string{}}
-	g := graph{}
-	for _, name := range sortedUnits(installed.Before) {
-		g[name] = slices.Clone(installed.Before[name])
-	}
+	g := graph(installed.Before).clone()
 	for _, r := range w.specs {
 		unit := installed.targetUnit(r.target)
 		g.add(edge{names.AgentUnit, unit})
@@ -129,8 +126,8 @@ func (o *orderBuilder) higherLevelEdges(r targetSpec, unit string, below map[str
 		}
 		for _, member := range o.installed.Wanted[o.installed.targetUnit(later)] {
 			isOrdered := isLevelTarget(member) || below[member] || slices.Contains(o.installed.early, member)
-			if e := (edge{unit, member}); !isOrdered && !slices.Contains(out, e) {
-				out = append(out, e)
+			if !isOrdered {
+				out = lists.AppendNew(out, edge{unit, member})
 			}
 		}
 	}
@@ -241,7 +238,7 @@ func (o *orderBuilder) findings() []Finding {
 			"the order of %d units is not checked, only %d unit files are read: After= and Before= of the others may contradict the levels",
 			unread, maxUnitFiles)})
 	}
-	if count := len(sortedSet(slices.Concat(o.installed.masterUnits(o.specs)))); count > maxMasterMembers {
+	if count := len(lists.Union(o.installed.masterUnits(o.specs))); count > maxMasterMembers {
 		out = append(out, Finding{Kind: FindingLimit, Unit: names.GuardUnit, Text: fmt.Sprintf(
 			"the master has %d units with its targets, and the guard ends at most %d when a lease is lost: "+
 				"put some into a slice of the master, see cssc-units(7)", count, maxMasterMembers)})
@@ -265,7 +262,7 @@ func (i *Installed) masterUnits(specs []targetSpec) (targets, members []string) 
 		}
 	}
 
-	return targets, sortedSet(members)
+	return targets, lists.Union(members)
 }
 
 func describeTarget(target levels.Target) string { return target.Group + ":" + target.Level.String() }

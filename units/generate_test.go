@@ -381,7 +381,7 @@ func FuzzUnitFile(f *testing.F) {
 	f.Add("[Unit]\nBefore=%i a.service cssc-init-2.target \\\n ; x\n d.service\nDefaultDependencies=NO\n[")
 	f.Add("\xff\x00[Unit]=\n\n\\")
 	f.Fuzz(func(t *testing.T, text string) {
-		options := parseUnitFile(strings.NewReader(text))
+		options := parseUnitFile([]byte(text))
 		installed := &Installed{
 			Wanted: map[string][]string{"cssc-init-1.target": {"a.service"}, "cssc-init-2.target": {"b.service"}},
 			Before: map[string][]string{"a.service": unitsIn(options, "Before")},

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
@@ -23,11 +24,9 @@ func (r RoleFiles) RecordGenerated() (isNew bool, err error) {
 	output := openTree(r.Root, generatorPath())
 	output.group = r.Group
 	var lines []string
-	for _, whole := range sortedUnits(output.partOfIndex()) {
+	for _, whole := range lists.Filter(sortedUnits(output.partOfIndex()), mayHaveSubunits) {
 		for _, unit := range output.partOfIndex()[whole] {
-			if mayHaveSubunits(whole) {
-				lines = append(lines, whole+" "+unit)
-			}
+			lines = append(lines, whole+" "+unit)
 		}
 	}
 	for _, target := range output.levelTargets() {

@@ -14,6 +14,15 @@ type edge struct{ earlier, later string }
 
 func (g graph) add(e edge) { g[e.earlier] = append(g[e.earlier], e.later) }
 
+func (g graph) clone() graph {
+	cloned := make(graph, len(g))
+	for name, next := range g {
+		cloned[name] = slices.Clone(next)
+	}
+
+	return cloned
+}
+
 // cycle returns one cycle, with its first unit repeated at the end, or nil.
 func (g graph) cycle() []string {
 	const (
@@ -89,10 +98,7 @@ func (d droppedEdge) text() string { return strings.Join(d.cycle, " → ") }
 // addAcyclic adds the candidates, except those that would close a cycle, and returns the
 // exceptions.
 func (g graph) addAcyclic(candidates []edge) (dropped []droppedEdge) {
-	trial := make(graph, len(g))
-	for name, next := range g {
-		trial[name] = slices.Clone(next)
-	}
+	trial := g.clone()
 	for _, e := range candidates {
 		trial.add(e)
 	}

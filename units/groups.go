@@ -20,7 +20,7 @@ func (i *Installed) GenerateGroupVariable() map[string]string {
 	}
 	out := map[string]string{}
 	for _, unit := range i.withStarted(allUnits(i.Wanted)) {
-		if unitType(unit) == "service" && mayKill(unit) {
+		if isService(unit) && mayKill(unit) {
 			out[unit+".d/zz-cssc-group.conf"] = "# Made by cssc-generator.\n[Service]\nEnvironment=" + names.GroupVariable + "=" + i.group + "\n" +
 				i.roleEnvironmentLine(unit)
 		}
@@ -70,7 +70,7 @@ func extendedTargets(group string) []string {
 func (t *tree) foreignMembers() map[string]string {
 	found := map[string]string{}
 	for folder := range t.folders {
-		target := strings.TrimSuffix(folder, filepath.Ext(folder))
+		target := folderUnit(folder)
 		if group, _ := names.SplitUnit(target); group != t.group && isLevelTarget(target) {
 			for _, unit := range t.wantedUnless(target, t.needsEntry) {
 				found[unit] = group

@@ -59,7 +59,7 @@ func (s *System) ManagerProperties(ctx context.Context) (Properties, error) {
 // the LoadState "not-found".
 func (s *System) UnitProperties(ctx context.Context, name string) (Properties, error) {
 	all := Properties{}
-	if err := s.properties(ctx, all, unitObject(name), systemdName+".Unit"); err != nil {
+	if err := s.properties(ctx, all, unitObject(name), unitInterface); err != nil {
 		return nil, err
 	}
 	iface, typed := unitTypes()[unitType(name)]
@@ -71,7 +71,7 @@ func (s *System) UnitProperties(ctx context.Context, name string) (Properties, e
 }
 
 func (s *System) properties(ctx context.Context, into Properties, of object, iface string) error {
-	var reply map[string]dbus.Variant
+	var reply propertyValues
 	if err := s.link.call(ctx, of, propertiesGetAll, iface).Store(&reply); err != nil {
 		return fmt.Errorf("read the systemd properties of %s: %w", of.path, err)
 	}
@@ -85,7 +85,7 @@ func (s *System) properties(ctx context.Context, into Properties, of object, ifa
 // EnabledState returns the same text as systemctl is-enabled, and "not-found" without a unit file.
 func (s *System) EnabledState(ctx context.Context, name string) (string, error) {
 	var state string
-	err := s.link.call(ctx, managerObject(), systemdManager+".GetUnitFileState", name).Store(&state)
+	err := callManager(ctx, s.link, "GetUnitFileState", name).Store(&state)
 	if isRemote(err, busName+".Error.FileNotFound", systemdName+".NoSuchUnit") {
 		return "not-found", nil
 	}
@@ -105,7 +105,7 @@ type listedJob struct {
 
 func (s *System) listJobs(ctx context.Context) ([]listedJob, error) {
 	var jobs []listedJob
-	if err := s.link.call(ctx, managerObject(), systemdManager+".ListJobs").Store(&jobs); err != nil {
+	if err := callManager(ctx, s.link, "ListJobs").Store(&jobs); err != nil {
 		return nil, fmt.Errorf("list the jobs of systemd: %w", err)
 	}
 

@@ -132,7 +132,7 @@ type jobInfo struct {
 
 // enqueueRequest requests a job. The reply also lists the jobs of dependencies.
 func enqueueRequest(unit, verb, mode string) request {
-	return request{managerObject(), systemdManager + ".EnqueueUnitJob", []any{unit, verb, mode}}
+	return managerRequest("EnqueueUnitJob", unit, verb, mode)
 }
 
 // enqueued returns the jobs in a reply, the requested one first. The error is errLost if it is
@@ -162,10 +162,7 @@ func (s *session) enqueue(ctx context.Context, unit, verb, mode string) ([]jobRe
 // sortedUnits returns the sorted keys of a map.
 func sortedUnits[V any](set map[string]V) []string { return slices.Sorted(maps.Keys(set)) }
 
-// sortedSet returns the names sorted, each once.
-func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
-
 // allUnits returns the units in the values of a map, sorted and each once.
 func allUnits(byKey map[string][]string) []string {
-	return sortedSet(slices.Concat(slices.Collect(maps.Values(byKey))...))
+	return lists.Union(slices.Collect(maps.Values(byKey))...)
 }

@@ -288,6 +288,14 @@ type request struct {
 	args   []any
 }
 
+func managerRequest(method string, args ...any) request {
+	return request{managerObject(), systemdManager + "." + method, args}
+}
+
+func propertyRequest(unit, iface, name string) request {
+	return request{unitObject(unit), propertiesGet, []any{iface, name}}
+}
+
 // callAll makes the calls in batches and returns them in the order of the requests.
 func (s *session) callAll(ctx context.Context, requests []request) []*dbus.Call {
 	calls := make([]*dbus.Call, 0, len(requests))

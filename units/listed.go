@@ -51,9 +51,8 @@ func (l Listed) open(root string, path []string) *tree {
 // activeListed returns the units that the generator has attached at the last reload of systemd.
 func activeListed(root, group string) Listed {
 	l := Listed{Group: group, Foreign: map[string]string{}}
-	paths, _ := filepath.Glob(filepath.Join(root, normalOutput, "*.d", serviceDropIn)) // the only error is a malformed pattern
-	for _, path := range paths {
-		name := strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d")
+	for _, name := range unitsWithDropIn(root, normalOutput, serviceDropIn) {
+		path := filepath.Join(root, normalOutput, name+".d", serviceDropIn)
 		owner, _ := names.SplitUnit(name)
 		target, _ := parseTarget(name)
 		for _, unit := range unitsIn((&tree{root: root}).read(path), wantKinds()...) {

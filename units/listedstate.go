@@ -80,8 +80,7 @@ func (s *session) activeDependents(ctx context.Context, st *state) ([]string, er
 func (t *tree) enabledUnits() map[string]bool {
 	enabled := map[string]bool{}
 	for folder := range t.folders {
-		owner := folder[:strings.LastIndexByte(folder, '.')]
-		if isLevelTarget(owner) || strings.HasSuffix(folder, ".d") {
+		if isLevelTarget(folderUnit(folder)) || strings.HasSuffix(folder, ".d") {
 			continue
 		}
 		for name, path := range t.listing(folder) {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // This file does not use prometheus/procfs, because the guard and the other small programs link this package. That library would also
@@ -58,8 +60,8 @@ func parseVirtualServices(table string) (found []netip.AddrPort) {
 			}
 		case len(fields) < 4 || fields[0] != "->":
 			service = netip.AddrPort{}
-		case service.Port() != 0 && fields[3] != "0" && !slices.Contains(found, service):
-			found = append(found, service)
+		case service.Port() != 0 && fields[3] != "0":
+			found = lists.AppendNew(found, service)
 		}
 	}
 

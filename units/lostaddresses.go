@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/levels"
@@ -24,7 +25,7 @@ const (
 
 // lostAddresses returns the active units whose address nothing holds. They have no process, so systemd cannot notice that.
 func (d *Driver) lostAddresses(ctx context.Context, s *session, units []string) ([]levels.Member, error) {
-	units = slices.DeleteFunc(slices.Clone(units), func(unit string) bool { return !addressunit.Is(unit) })
+	units = lists.Filter(units, addressunit.Is)
 	if len(units) == 0 {
 		return nil, nil
 	}

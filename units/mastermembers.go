@@ -9,6 +9,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/levels"
@@ -41,16 +42,11 @@ type MasterMember struct {
 	Primary string `json:",omitempty"`
 }
 
-// MasterMembers returns the master's targets and their members, sorted by name. It includes the
-// units with PartOf= a member, and those that a member socket, timer or path
-// starts. A unit that other targets want as well is included, too.
-func (p *PrivateConn) MasterMembers(ctx context.Context) ([]MasterMember, error) {
-	return p.MasterMembersWith(ctx, nil)
-}
-
-// MasterMembersWith is [PrivateConn.MasterMembers] with units that have been members. It omits those that have stopped and cannot
-// start again, and those that have moved to init or to another group.
-func (p *PrivateConn) MasterMembersWith(ctx context.Context, former []string) ([]MasterMember, error) {
+// MasterMembers returns the master's targets and their members, sorted by name. It includes the units with PartOf= a member, and those
+// that a member socket, timer or path starts. A unit that other targets want as well is included, too.
+//
+// It adds the former members, except those that have stopped and cannot start again, and those that have moved to init or to another group.
+func (p *PrivateConn) MasterMembers(ctx context.Context, former []string) ([]MasterMember, error) {
 	s, err := p.session(ctx)
 	if err != nil {
 		return nil, err
@@ -86,7 +82,7 @@ func (s *session) addMemberStates(ctx context.Context, found map[string]*state, 
 // addFormerStates adds the former members. Closed connections of sockets and transient units are dropped, or they would fill the list.
 // So are removed addresses, which cannot start again: systemd would load each of them for every property that is read.
 func (s *session) addFormerStates(ctx context.Context, found map[string]*state, former []string) error {
-	former = slices.DeleteFunc(slices.Clone(former), func(name string) bool { return found[name] != nil || !mayKill(name) })
+	former = lists.Filter(former, func(name string) bool { return found[name] == nil && mayKill(name) })
 	states, err := s.readSummaries(ctx, former)
 	if err != nil {
 		return err
@@ -220,7 +216,7 @@ func (s *session) groups(ctx context.Context, states map[string]*state) ([]Maste
 		out[i] = MasterMember{Unit: name, Group: p.group, IsActive: !st.inactive() && st.activeState != "deactivating", IsStopping: ending}
 		out[i].IsDeactivating = st.activeState == "deactivating"
 		switch {
-		case !out[i].IsActive || p.main != 0 || unitType(name) != "service":
+		case !out[i].IsActive || p.main != 0 || !isService(name):
 		case addressunit.Is(name):
 			out[i].IsIdle = true
 		default:
@@ -238,7 +234,7 @@ func (s *session) markIdle(ctx context.Context, services []*MasterMember) {
 	var requests []request
 	for _, service := range services {
 		for _, key := range keys {
-			requests = append(requests, request{unitObject(service.Unit), propertiesGet, []any{systemdName + ".Service", key}})
+			requests = append(requests, propertyRequest(service.Unit, serviceInterface, key))
 		}
 	}
 	calls := s.callAll(ctx, requests)
@@ -258,13 +254,13 @@ type processes struct {
 // processes reads the control groups and main processes. It asks only about units that can have
 // processes, because each call costs PID 1 time.
 func (s *session) processes(ctx context.Context, listed []string) (map[string]processes, error) {
-	listed = slices.DeleteFunc(slices.Clone(listed), func(name string) bool { return !hasProcesses(name) })
+	listed = lists.Filter(listed, hasProcesses)
 	keys := []string{"ControlGroup", "Slice", "MainPID"}
 	var requests []request
 	for _, name := range listed {
 		iface := systemdName + "." + unitTypes()[unitType(name)]
 		for _, key := range keys {
-			requests = append(requests, request{unitObject(name), propertiesGet, []any{iface, key}})
+			requests = append(requests, propertyRequest(name, iface, key))
 		}
 	}
 	calls := s.callAll(ctx, requests)

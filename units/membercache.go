@@ -2,7 +2,6 @@ package units
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -63,9 +62,7 @@ func loadedRequest() request {
 // complete adds the reply to loadedRequest. It returns false if systemd has no such time stamp (before 250).
 func (v *cacheVersion) complete(reply *dbus.Call) bool {
 	var stamp dbus.Variant
-	if reply.Store(&stamp) != nil {
-		return false
-	}
+	_ = reply.Store(&stamp) // after an error, it has no value
 	loaded, known := stamp.Value().(uint64)
 	v.loaded = loaded
 
@@ -138,10 +135,11 @@ func (d *Driver) readTargets(ctx context.Context, s *session, listed ...string) 
 
 // Members returns the sorted members of each non-empty level target. The result may come from a
 // cache that is at most memberCacheTime old.
-func (d *Driver) Members(ctx context.Context) (map[levels.Target][]string, error) {
+func (d *Driver) Members(ctx context.Context) (_ map[levels.Target][]string, err error) {
+	defer prefixError(&err, "list members")
 	s, err := d.link.session(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("list members: %w", err)
+		return nil, err
 	}
 	version := d.memberCache.begin(s)
 	known := version.complete(s.callAll(ctx, []request{loadedRequest()})[0])
@@ -152,11 +150,11 @@ func (d *Driver) Members(ctx context.Context) (map[levels.Target][]string, error
 	defer direct.Close()
 	systemd, err := direct.session(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("list members: %w", err)
+		return nil, err
 	}
 	members, err := systemd.allMembers(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("list members: %w", err)
+		return nil, err
 	}
 	d.memberCache.store(version, members) // also without a time stamp, because contains and groupsOf have no other source
 

@@ -163,7 +163,7 @@ func TestRefusedPropertyIsNoEmptyTarget(t *testing.T) {
 	if members, err := newDriver(t, f).Members(limited(t)); err == nil {
 		t.Errorf("got %v, want an error", members)
 	}
-	if members, err := newPrivateConn(t, f).MasterMembers(limited(t)); err == nil {
+	if members, err := newPrivateConn(t, f).MasterMembers(limited(t), nil); err == nil {
 		t.Errorf("the guard got %v, want an error", members)
 	}
 }

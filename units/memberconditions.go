@@ -45,7 +45,7 @@ func (r RoleFiles) KeepConditions(marker string, isAlone bool, before time.Time)
 		return before, nil
 	}
 	var errs []error
-	for _, name := range r.unitsWith("/etc/systemd/system", memberDropIn) {
+	for _, name := range unitsWithDropIn(r.Root, systemFolder, memberDropIn) {
 		if _, isWanted := wanted[name]; !isWanted {
 			errs = append(errs, os.Remove(r.memberPath(name)))
 			_ = os.Remove(filepath.Dir(r.memberPath(name))) // fails if it has other drop-ins
@@ -67,7 +67,7 @@ func (r RoleFiles) KeepConditions(marker string, isAlone bool, before time.Time)
 // or will write. So systemd sees no change when one comes or goes. A second reload would blind the agent just as a new service starts.
 // generated has the generator's other files, with keys as in [Generated].
 func MemberShadows(root string, generated map[string]string) map[string]string {
-	members := RoleFiles{Root: root}.unitsWith("/etc/systemd/system", memberDropIn)
+	members := unitsWithDropIn(root, systemFolder, memberDropIn)
 	for path := range generated {
 		name, dropIn, _ := strings.Cut(path, ".d/")
 		if slices.Contains(conditionDropIns(), dropIn) && !strings.HasPrefix(name, names.UnitPrefix) {
@@ -119,10 +119,11 @@ func (r RoleFiles) memberPath(name string) string {
 	return filepath.Join(r.Root, "/etc/systemd/system", name+".d", memberDropIn)
 }
 
-func (r RoleFiles) unitsWith(dir, dropIn string) (found []string) {
-	paths, _ := filepath.Glob(filepath.Join(r.Root, dir, "*.d", dropIn)) // the only error is a malformed pattern
+// unitsWithDropIn returns the units that have a drop-in of that name in a directory below root.
+func unitsWithDropIn(root, dir, dropIn string) (found []string) {
+	paths, _ := filepath.Glob(filepath.Join(root, dir, "*.d", dropIn)) // the only error is a malformed pattern
 	for _, path := range paths {
-		found = append(found, strings.TrimSuffix(filepath.Base(filepath.Dir(path)), ".d"))
+		found = append(found, folderUnit(filepath.Base(filepath.Dir(path))))
 	}
 
 	return found
@@ -133,7 +134,7 @@ func (r RoleFiles) memberTexts() map[string]string {
 	t := openTree(r.Root, loadPath())
 	texts := map[string]string{}
 	for _, dropIn := range conditionDropIns() {
-		for _, name := range r.unitsWith(normalOutput, dropIn) {
+		for _, name := range unitsWithDropIn(r.Root, normalOutput, dropIn) {
 			switch {
 			case strings.HasPrefix(name, names.UnitPrefix):
 			case len(t.read(filepath.Join(r.Root, normalOutput, name+".d", dropIn))) == 0:

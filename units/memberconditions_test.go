@@ -43,7 +43,7 @@ func TestMemberConditions(t *testing.T) {
 	} {
 		m := RoleFiles{Root: root}
 		_, err := m.KeepConditions(step.marker, step.isAlone, time.Time{})
-		found := m.unitsWith("/etc/systemd/system", memberDropIn)
+		found := unitsWithDropIn(m.Root, "/etc/systemd/system", memberDropIn)
 		for i, name := range found {
 			if text, _ := os.ReadFile(m.memberPath(name)); strings.Contains(string(text), "\nAssert") {
 				found[i] += "(assert)"

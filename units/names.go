@@ -2,9 +2,11 @@ package units
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 
 	"github.com/coreos/go-systemd/v22/unit"
+	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/linux/busconn"
@@ -49,6 +51,14 @@ func isLevelTarget(name string) bool {
 	_, ok := parseTarget(name)
 
 	return ok
+}
+
+// leadingRole returns the role of a level target, and whether it is that of the master or the vice.
+func leadingRole(name string) (role levels.Role, isLeading bool) {
+	target, _ := parseTarget(name)
+	role, err := levels.ParseRole(target.Group)
+
+	return role, err == nil && role.Leads()
 }
 
 // isTargetOf reports whether a unit is a level target of the group.
@@ -127,6 +137,11 @@ func unitType(name string) string {
 	return name[strings.LastIndexByte(name, '.')+1:]
 }
 
+func isService(name string) bool { return unitType(name) == "service" }
+
+// folderUnit returns the unit to which a directory such as "a.target.wants" belongs.
+func folderUnit(folder string) string { return strings.TrimSuffix(folder, filepath.Ext(folder)) }
+
 func hasUnitType(name string) bool {
 	_, ok := unitTypes()[unitType(name)]
 
@@ -134,4 +149,6 @@ func hasUnitType(name string) bool {
 }
 
 // busPath returns the object path of a unit.
-func busPath(name string) string { return systemdObject + "/unit/" + busconn.Escape(name) }
+func busPath(name string) dbus.ObjectPath {
+	return dbus.ObjectPath(systemdObject + "/unit/" + busconn.Escape(name))
+}

@@ -70,7 +70,7 @@ func TestBusPath(t *testing.T) {
 		"cssc-init-3.target": "cssc_2dinit_2d3_2etarget", "1a.mount": "_31a_2emount", "-.mount": "_2d_2emount",
 		`a\x20b@c.service`: "a_5cx20b_40c_2eservice", "": "_",
 	} {
-		if got := busPath(name); got != "/org/freedesktop/systemd1/unit/"+want {
+		if got := string(busPath(name)); got != "/org/freedesktop/systemd1/unit/"+want {
 			t.Errorf("%q: got %s, want %s", name, got, want)
 		}
 	}

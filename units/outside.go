@@ -31,9 +31,8 @@ func (i *Installed) outsideStarts() []Finding {
 	slicesOf := map[levels.Role][]string{}
 	services := map[string]levels.Role{}
 	for _, name := range sortedUnits(i.Wanted) {
-		target, _ := parseTarget(name)
-		role, err := levels.ParseRole(target.Group)
-		if err != nil || !role.Leads() {
+		role, isLeading := leadingRole(name)
+		if !isLeading {
 			continue
 		}
 		for _, member := range i.withStarted(i.Wanted[name]) {
@@ -80,10 +79,7 @@ func (t *tree) dockerClient(service string) string {
 	isClient := slices.Contains(unitsIn(options, startOptions()...), "docker.service")
 	needsNoProcess := waits && isTrue(settingsIn(options, "Service")["RemainAfterExit"])
 	for _, option := range lists.Filter(options, func(option *unit.UnitOption) bool { return strings.HasPrefix(option.Name, "ExecStart") }) {
-		lines := []string{option.Value}
-		if waits {
-			lines = append(lines, slices.Concat(lists.Map(anyPath.FindAllString(option.Value, -1), t.scriptLines)...)...)
-		}
+		lines := t.commandLines(option.Value, waits)
 		mayCall := len(lines) == 1 || strings.Contains(strings.ToLower(strings.Join(lines, "")), "docker")
 		isClient = isClient || needsNoProcess && mayCall
 		if slices.ContainsFunc(lines, composeCommand.MatchString) {
@@ -93,6 +89,16 @@ func (t *tree) dockerClient(service string) string {
 	}
 
 	return map[bool]string{true: "docker"}[isClient]
+}
+
+// commandLines returns a command, and with withScripts the lines of the scripts that it names.
+func (t *tree) commandLines(command string, withScripts bool) []string {
+	lines := []string{command}
+	if withScripts {
+		lines = append(lines, slices.Concat(lists.Map(anyPath.FindAllString(command, -1), t.scriptLines)...)...)
+	}
+
+	return lines
 }
 
 // scriptLines returns the commands of a script, and nothing for another file.
@@ -122,11 +128,7 @@ func sliceAdvice(service, command string, role levels.Role) string {
 // outsideCommand returns the first such command of a unit or of its start script, or "".
 func (t *tree) outsideCommand(name string) string {
 	for _, option := range t.options(name) {
-		lines := []string{option.Value}
-		if option.Name == "ExecStart" {
-			lines = append(lines, slices.Concat(lists.Map(anyPath.FindAllString(option.Value, -1), t.scriptLines)...)...)
-		}
-		for _, line := range lines {
+		for _, line := range t.commandLines(option.Value, option.Name == "ExecStart") {
 			isSplit := strings.Contains(line, "--cgroups=split") || strings.Contains(line, "--cgroups=disabled")
 			if match := outsideCommand.FindStringSubmatch(line); match != nil && !isSplit && strings.HasPrefix(option.Name, "ExecStart") {
 				return strings.Join(strings.Fields(match[1]), " ")

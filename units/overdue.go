@@ -20,7 +20,7 @@ func (s *session) isOverdue(ctx context.Context, p *part, st *state) bool {
 	}
 	switch {
 	case isResource(resource):
-		return strings.HasPrefix(value[string](s.typeProperties(ctx, resource, "StatusText"), "StatusText"), names.StopFailed)
+		return strings.HasPrefix(serviceValue[string](ctx, s, resource, "StatusText"), names.StopFailed)
 	case p.terminatedAt != 0: // systemd has left these processes alone
 		limit := s.stopLimit(ctx, p.unit)
 
@@ -32,7 +32,7 @@ func (s *session) isOverdue(ctx context.Context, p *part, st *state) bool {
 
 // stopLimit returns the TimeoutStopSec= of a unit, or 0 for infinity.
 func (s *session) stopLimit(ctx context.Context, unit string) time.Duration {
-	return limitOf(value[uint64](s.typeProperties(ctx, unit, "TimeoutStopUSec"), "TimeoutStopUSec"))
+	return limitOf(serviceValue[uint64](ctx, s, unit, "TimeoutStopUSec"))
 }
 
 // killOverdue implements StopUnits.Overdue, also for the units that stop with the named ones.
@@ -77,7 +77,7 @@ func (d *Driver) killOverdue(ctx context.Context, units []string, overdue time.D
 func (s *state) stopsWith() []string { return slices.Concat(s.consistsOf, s.triggers, s.requiredBy) }
 
 func isKilledIfOverdue(unit string) bool {
-	return unitType(unit) == "service" && !isGeneratedMember(unit)
+	return isService(unit) && !isGeneratedMember(unit)
 }
 
 // killIfOverdue spares the stop commands, which may undo more than a process.

@@ -41,13 +41,13 @@ func (s *session) repetitionOf(ctx context.Context, unit string) ([]unitProperty
 		Path             string
 		Arguments, Flags []string
 	}
-	var found map[string]dbus.Variant
+	var found propertyValues
 	var stops [][]any
 	var files []struct {
 		Path       string
 		IsOptional bool
 	}
-	if err := s.call(ctx, unitObject(unit), propertiesGetAll, systemdName+".Service").Store(&found); err != nil {
+	if err := s.call(ctx, unitObject(unit), propertiesGetAll, serviceInterface).Store(&found); err != nil {
 		return nil, err
 	}
 	err := cmp.Or(found["ExecStopEx"].Store(&stops), found["EnvironmentFiles"].Store(&files))

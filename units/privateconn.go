@@ -175,7 +175,7 @@ func (p *PrivateConn) Stop(ctx context.Context, units []string) error {
 	p.refused.Store(nil)
 
 	return p.send(ctx, units, func(unit string) request {
-		return request{managerObject(), systemdManager + ".StopUnit", []any{unit, "replace"}}
+		return managerRequest("StopUnit", unit, "replace")
 	})
 }
 
@@ -187,7 +187,7 @@ func (p *PrivateConn) Kill(ctx context.Context, units []string) error {
 // Reboot requests a reboot that does not stop the units first. It does not wait for the reply.
 func (p *PrivateConn) Reboot(ctx context.Context) error {
 	return p.send(ctx, []string{""}, func(string) request {
-		return request{managerObject(), systemdManager + ".Reboot", nil}
+		return managerRequest("Reboot")
 	})
 }
 

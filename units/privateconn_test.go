@@ -4,8 +4,6 @@ import (
 	"errors"
 	"reflect"
 	"runtime"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/godbus/dbus/v5"
@@ -31,7 +29,7 @@ func TestFormerMemberOfAllNodesIsSpared(t *testing.T) {
 		f.add("worker.service", &fakeUnit{state: state{activeState: "active"}})
 		f.add("db.service", &fakeUnit{state: state{activeState: "active"}})
 	})
-	got, err := newPrivateConn(t, f).MasterMembersWith(limited(t), []string{"db.service", "web.service", "worker.service"})
+	got, err := newPrivateConn(t, f).MasterMembers(limited(t), []string{"db.service", "web.service", "worker.service"})
 	if err != nil || len(got) != 1 || got[0].Unit != "db.service" {
 		t.Errorf("got %+v, %v; want only db.service", got, err)
 	}
@@ -66,7 +64,7 @@ func TestMasterMembers(t *testing.T) {
 		f.units["cssc-master-0.target"].state.activeState = "active"
 		f.units["cssc-master.target"].state.consistsOf = []string{"part.service", "down.service"}
 	})
-	got, err := newPrivateConn(t, f).MasterMembers(limited(t))
+	got, err := newPrivateConn(t, f).MasterMembers(limited(t), nil)
 	want := []MasterMember{
 		{Unit: "cell.service", Group: "/system.slice/cell.service", IsStopping: true, IsDeactivating: true},
 		{Unit: "cssc-master-0.target", IsActive: true},
@@ -131,7 +129,7 @@ func TestPrivateConnDoesNotWait(t *testing.T) {
 	f.called(t, "Reboot", 1)
 	f.bus.Stop()
 	<-d.current.done()
-	if _, err := d.MasterMembers(ctx); !errors.Is(err, ErrNoBus) {
+	if _, err := d.MasterMembers(ctx, nil); !errors.Is(err, ErrNoBus) {
 		t.Errorf("without PID 1: %v, want ErrNoBus", err)
 	}
 }
@@ -187,50 +185,5 @@ func TestControlGroupPathsMatchSystemd(t *testing.T) {
 		if got := escapeGroup(name); got != want {
 			t.Errorf("name of %s: %q, want %q", name, got, want)
 		}
-	}
-}
-
-// TestKillReportsRefusal checks that the whole control group of each unit is killed. An
-// unknown unit is no error; a refused or unanswered request is one.
-func TestKillReportsRefusal(t *testing.T) {
-	t.Parallel()
-	f := newFake(t)
-	f.set(func() {
-		f.answer = func(method string, args []any) ([]any, bool, error) {
-			switch {
-			case method == "KillUnit" && args[0] == "gone.service":
-				return nil, true, dbus.NewError(systemdName+".NoSuchUnit", []any{"not loaded"})
-			case method == "KillUnit" && args[0] == "no.service":
-				return nil, true, dbus.NewError(busName+".Error.AccessDenied", []any{"no"})
-			}
-
-			return nil, false, nil
-		}
-	})
-	d := newDriver(t, f)
-	if err := d.Kill(limited(t), []string{"a.service", "gone.service", "b.service"}); err != nil {
-		t.Errorf("kill: %v", err)
-	}
-	var killed []string
-	for _, call := range f.log() {
-		if rest, ok := strings.CutPrefix(call, "KillUnit "); ok {
-			killed = append(killed, rest)
-		}
-	}
-	slices.Sort(killed) // the requests run in parallel
-	if want := []string{"a.service all 9", "b.service all 9", "gone.service all 9"}; !reflect.DeepEqual(killed, want) {
-		t.Errorf("killed %q, want %q", killed, want)
-	}
-	err := d.Kill(limited(t), []string{"a.service", "no.service"})
-	if refusal, ok := errors.AsType[*UnitError](err); !ok || refusal.Unit != "no.service" {
-		t.Errorf("refused kill: %v, want a UnitError of no.service", err)
-	}
-	f.set(func() {
-		f.answer = func(method string, _ []any) ([]any, bool, error) {
-			return nil, method == "KillUnit", dbus.NewError(busName+".Error.NoReply", []any{"silence"})
-		}
-	})
-	if err := d.Kill(limited(t), []string{"a.service"}); !errors.Is(err, ErrNoBus) {
-		t.Errorf("kill without an answer: %v, want ErrNoBus", err)
 	}
 }

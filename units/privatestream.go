@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/linux/busconn"
 )
 
@@ -63,10 +64,7 @@ type restingSocket struct {
 // Write implements io.Writer.
 func (s *restingSocket) Write(data []byte) (int, error) {
 	s.wroteAt.Store(uint64(monotonicNow()))
-	select {
-	case s.wrote <- struct{}{}:
-	default:
-	}
+	async.Wake(s.wrote)
 
 	return s.ReadWriteCloser.Write(data)
 }

@@ -68,7 +68,7 @@ func (w *progressWatch) check(ctx context.Context, s *session, t *task) {
 		default:
 			event.InTime = append(event.InTime, p.unit)
 		}
-		if st.job != 0 && unitType(p.unit) == "service" && !w.silent[p.unit] && st.isWorking(verb) {
+		if st.job != 0 && isService(p.unit) && !w.silent[p.unit] && st.isWorking(verb) {
 			if progress, ok := w.read(ctx, s, verb, p.unit); ok {
 				event.Working = append(event.Working, progress)
 			}
@@ -83,7 +83,7 @@ func (w *progressWatch) check(ctx context.Context, s *session, t *task) {
 // isEndless reports whether the start of a unit has no limit, although none of its files says so.
 func (w *progressWatch) isEndless(ctx context.Context, s *session, unit string) bool {
 	if _, isKnown := w.endless[unit]; !isKnown {
-		limit := value[uint64](s.typeProperties(ctx, unit, "TimeoutStartUSec"), "TimeoutStartUSec")
+		limit := serviceValue[uint64](ctx, s, unit, "TimeoutStartUSec")
 		stated, err := s.statedKeys(ctx, unit)
 		w.endless[unit] = limit == math.MaxUint64 && err == nil && !stated["TimeoutSec"] && !stated["TimeoutStartSec"]
 	}

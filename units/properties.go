@@ -66,14 +66,14 @@ func (s *System) Stopping(ctx context.Context) (bool, error) {
 // Running reports whether a service is active or reloading. It is false for an unknown service, and for one that is
 // still starting or waits for a restart.
 func (s *System) Running(ctx context.Context, service string) (bool, error) {
-	state, err := property[string](ctx, s.link, unitObject(service), systemdName+".Unit", "ActiveState")
+	state, err := property[string](ctx, s.link, unitObject(service), unitInterface, "ActiveState")
 
 	return state == "active" || state == "reloading", err
 }
 
 // StopTimeout returns the loaded TimeoutStopSec= of a service, or 0 if there is no limit.
 func (s *System) StopTimeout(ctx context.Context, service string) (time.Duration, error) {
-	usec, err := property[uint64](ctx, s.link, unitObject(service), systemdName+".Service", "TimeoutStopUSec")
+	usec, err := property[uint64](ctx, s.link, unitObject(service), serviceInterface, "TimeoutStopUSec")
 
 	return limitOf(usec), err
 }
@@ -81,6 +81,11 @@ func (s *System) StopTimeout(ctx context.Context, service string) (time.Duration
 // caller is a session, or what waits for one or opens one.
 type caller interface {
 	call(ctx context.Context, to object, method string, args ...any) *dbus.Call
+}
+
+// callManager calls a method of PID 1.
+func callManager(ctx context.Context, by caller, method string, args ...any) *dbus.Call {
+	return by.call(ctx, managerObject(), systemdManager+"."+method, args...)
 }
 
 // property reads one property. A value of another type is an error.
@@ -100,19 +105,20 @@ func property[T any](ctx context.Context, by caller, of object, iface, name stri
 
 // unitProperties reads properties of a unit in one batch. Their names are like "Service.Result"; the keys of the result are like
 // "Result". It returns those that systemd has sent, and the first error.
-func (s *session) unitProperties(ctx context.Context, unit string, names ...string) (found map[string]dbus.Variant, err error) {
+func (s *session) unitProperties(ctx context.Context, unit string, names ...string) (found propertyValues, err error) {
 	requests := lists.Map(names, func(name string) request {
 		iface, key, _ := strings.Cut(name, ".")
 
-		return request{unitObject(unit), propertiesGet, []any{systemdName + "." + iface, key}}
+		return propertyRequest(unit, systemdName+"."+iface, key)
 	})
-	found = map[string]dbus.Variant{}
+	found = propertyValues{}
 	for i, call := range s.callAll(ctx, requests) {
 		var reply dbus.Variant
 		if failure := call.Store(&reply); failure != nil {
 			err = cmp.Or(err, failure)
 		} else {
-			found[names[i][strings.IndexByte(names[i], '.')+1:]] = reply
+			_, key, _ := strings.Cut(names[i], ".")
+			found[key] = reply
 		}
 	}
 

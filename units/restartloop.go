@@ -8,6 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/godbus/dbus/v5"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -87,13 +90,13 @@ func (h *restartHistory) classify(st *state, now monotonic) (outcome levels.Outc
 // restartWatch holds the histories of the units that have exited lately, by their object paths. It is safe for concurrent use.
 type restartWatch struct {
 	mu        sync.Mutex
-	histories map[string]*restartHistory
+	histories map[dbus.ObjectPath]*restartHistory
 	// recheck fires when the next restart loop ends.
 	recheck *time.Timer
 }
 
 // observe records a state, and reports whether the unit has a history.
-func (w *restartWatch) observe(path string, st *state) bool {
+func (w *restartWatch) observe(path dbus.ObjectPath, st *state) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.histories[path] == nil {
@@ -140,8 +143,8 @@ func (w *restartWatch) retain(units []string) []string {
 	if len(w.histories) == 0 {
 		return nil
 	}
-	units = slices.DeleteFunc(slices.Clone(units), func(unit string) bool { return w.histories[busPath(unit)] == nil })
-	maps.DeleteFunc(w.histories, func(path string, _ *restartHistory) bool {
+	units = lists.Filter(units, func(unit string) bool { return w.histories[busPath(unit)] != nil })
+	maps.DeleteFunc(w.histories, func(path dbus.ObjectPath, _ *restartHistory) bool {
 		return !slices.ContainsFunc(units, func(unit string) bool { return busPath(unit) == path })
 	})
 
@@ -204,7 +207,7 @@ func (d *Driver) restartingMembers(ctx context.Context, s *session, units []stri
 // isRetried reports whether Restart= repeats a failed start, which then has no result yet. As after the start, that ends with a restart
 // loop. A pause in which a unit could prove to be stable is not waited for. systemd counts the restarts since resetStartLimits.
 func (s *session) isRetried(ctx context.Context, unit string, st *state) bool {
-	if st.active() || st.hasEnded() || unitType(unit) != "service" {
+	if st.active() || st.hasEnded() || !isService(unit) {
 		return false
 	}
 	properties, _ := s.unitProperties(ctx, unit, "Service.NRestarts", "Unit.SubState", "Service.RestartUSec")

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/godbus/dbus/v5"
+
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -69,7 +71,7 @@ func TestForgottenExitsMakeNoLoop(t *testing.T) {
 	t.Parallel()
 	for exits, want := range map[int]levels.Outcome{loopExits - 1: levels.OutcomeWaiting, loopExits: levels.OutcomeFailed} {
 		history := &restartHistory{exits: exits}
-		d := &Driver{restarts: restartWatch{histories: map[string]*restartHistory{busPath("a.service"): history}}}
+		d := &Driver{restarts: restartWatch{histories: map[dbus.ObjectPath]*restartHistory{busPath("a.service"): history}}}
 		d.ForgetExits([]string{"a.service"})
 		st := state{activeState: "activating", subState: "auto-restart", invocation: "next"}
 		history.observe(&st)

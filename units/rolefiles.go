@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/levels"
@@ -114,10 +115,7 @@ func StopConditions(installed *Installed, stopped []string) map[string]string {
 	if len(stopped) == 0 {
 		return out
 	}
-	var needed []string
-	for _, members := range installed.Wanted {
-		needed = append(needed, installed.withStarted(members)...)
-	}
+	needed := installed.withStarted(allUnits(installed.Wanted))
 	for _, name := range stopped {
 		service := installed.tree.canonical(name)
 		for _, unit := range installed.withStarted([]string{service}) {
@@ -160,15 +158,14 @@ func (i *Installed) roleUnits() (out map[string][]levels.Role, free map[string]b
 	out = map[string][]levels.Role{}
 	free = map[string]bool{}
 	for _, unit := range append(sortedUnits(i.Wanted), sortedUnits(i.tree.absent)...) {
-		target, _ := parseTarget(unit)
-		role, err := levels.ParseRole(target.Group)
+		role, isLeading := leadingRole(unit)
 		for _, member := range i.withStarted(slices.Concat(i.Wanted[unit], i.tree.absent[unit])) {
 			switch {
 			case !mayKill(member):
-			case err != nil || !role.Leads():
+			case !isLeading:
 				free[member] = true
-			case !slices.Contains(out[member], role):
-				out[member] = append(out[member], role)
+			default:
+				out[member] = lists.AppendNew(out[member], role)
 			}
 		}
 	}

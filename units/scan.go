@@ -91,9 +91,9 @@ func (l Listed) Scan(root string, generated ...GeneratedMember) *Installed {
 		queue = append(queue, found.read(name)...)
 	}
 	for name := range found.Before {
-		found.Before[name] = sortedSet(found.Before[name])
+		found.Before[name] = lists.Union(found.Before[name])
 	}
-	found.Missing = sortedSet(found.Missing)
+	found.Missing = lists.Union(found.Missing)
 
 	return found
 }
@@ -114,13 +114,13 @@ func (t *tree) levelMembers() map[string][]string {
 func (t *tree) levelTargets() []string {
 	targets := sortedUnits(t.listed)
 	for folder := range t.folders {
-		target := strings.Replace(strings.TrimSuffix(folder, filepath.Ext(folder)), "@.", "@"+t.group+".", 1) // a template is for all groups
+		target := strings.Replace(folderUnit(folder), "@.", "@"+t.group+".", 1) // a template is for all groups
 		if isTargetOf(t.group, target) {
 			targets = append(targets, target)
 		}
 	}
 
-	return sortedSet(targets)
+	return lists.Union(targets)
 }
 
 func (i *Installed) order(earlier, later string) {
@@ -243,7 +243,7 @@ func (i *Installed) upheld(target string) []string {
 
 // wanted returns the units that a target wants or requires, sorted.
 func (t *tree) wanted(target string) []string {
-	return sortedSet(append(t.wantedByFiles(target), t.listed[target]...))
+	return lists.Union(t.wantedByFiles(target), t.listed[target])
 }
 
 // wantedByFiles returns the units that a target wants or requires by links or by drop-ins.
@@ -260,7 +260,7 @@ func (t *tree) wantedUnless(target string, ignoresLink func(target, name string)
 		}
 	}
 
-	return sortedSet(found)
+	return lists.Union(found)
 }
 
 // linksOf returns the unit of each link of a target, by its linkName.
@@ -396,7 +396,7 @@ func (t *tree) unitPaths(name string) []string {
 
 // read parses a unit file.
 func (t *tree) read(path string) []*unit.UnitOption {
-	return parseUnitFile(bytes.NewReader(t.readText(path)))
+	return parseUnitFile(t.readText(path))
 }
 
 // readText follows absolute links below the root of the tree. It returns nil for a file that cannot be read.
@@ -427,8 +427,8 @@ func (t *tree) readText(path string) []byte {
 
 // parseUnitFile returns the options of a unit file. It stops at the first invalid line, while PID 1
 // skips such a line with a warning.
-func parseUnitFile(text io.Reader) []*unit.UnitOption {
-	options, _ := unit.DeserializeOptions(text)
+func parseUnitFile(text []byte) []*unit.UnitOption {
+	options, _ := unit.DeserializeOptions(bytes.NewReader(text))
 
 	return options
 }

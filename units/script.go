@@ -1,15 +1,12 @@
 package units
 
 import (
-	"bytes"
 	"context"
 	"time"
-
-	"github.com/godbus/dbus/v5"
 )
 
 // cleanRunTime returns how long a simple service ran before it exited with status 0. It returns 0 for any other end.
-func cleanRunTime(s *state, properties map[string]dbus.Variant) time.Duration {
+func cleanRunTime(s *state, properties propertyValues) time.Duration {
 	exit := stamp(properties, "ExecMainExitTimestampMonotonic")
 	kind := value[string](properties, "Type")
 	if kind != "simple" && kind != "exec" || value[string](properties, "Result") != "success" ||
@@ -17,7 +14,7 @@ func cleanRunTime(s *state, properties map[string]dbus.Variant) time.Duration {
 		return 0
 	}
 
-	return time.Duration(max(exit-s.inactiveExit, 1)) * time.Microsecond
+	return max(exit.since(s.inactiveExit), time.Microsecond)
 }
 
 // statedKeys returns the settings that the files of a service state. On the bus, systemd shows a default like a stated value. A file
@@ -26,7 +23,7 @@ func (s *session) statedKeys(ctx context.Context, name string) (stated map[strin
 	files, err := s.unitProperties(ctx, name, "Unit.FragmentPath", "Unit.DropInPaths")
 	stated = map[string]bool{}
 	for _, path := range append(value[[]string](files, "DropInPaths"), value[string](files, "FragmentPath")) {
-		for key := range settingsIn(parseUnitFile(bytes.NewReader((&tree{}).readText(path))), "Service") {
+		for key := range settingsIn((&tree{}).read(path), "Service") {
 			stated[key] = true
 		}
 	}

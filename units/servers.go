@@ -243,7 +243,7 @@ func (d *Driver) withDeadServers(ctx context.Context, s *session, ended []levels
 	w := &d.servers
 	units := slices.Concat(members, allUnits(subunits))
 	units = lists.Filter(units, func(unit string) bool {
-		return unitType(unit) == "service" && mayHaveSubunits(unit)
+		return isService(unit) && mayHaveSubunits(unit)
 	})
 	isScript := func(unit string) bool {
 		return slices.ContainsFunc(ended, func(m levels.Member) bool { return m.Unit == unit && m.ScriptTime > 0 })
@@ -290,7 +290,7 @@ func (w *serverWatch) judge(ended []levels.Member, member, unit string, st *stat
 	port := w.known.Port(unit, found.commands)
 	isUnproven := port != 0 && found.startedAt == st.activeEnter && !found.hasServed()
 	found.isStarting = isUnproven && age < maxScriptTime // later, it has probably been set up to need no port
-	i := slices.IndexFunc(ended, func(m levels.Member) bool { return m.Unit == member })
+	i := slices.IndexFunc(ended, isMemberNamed(member))
 	switch end := found.End(st.activeEnter.since(0), st.changedAt.since(0)); {
 	case i >= 0 && member == unit && found.HasServed(st.activeEnter.since(0)):
 		ended[i].ScriptTime = 0

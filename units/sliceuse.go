@@ -58,7 +58,7 @@ func (w *sliceWatch) look() (hasChanged bool) {
 func (t *tree) sliceUses(members []string) (uses []serviceunit.SliceUse) {
 	for _, slice := range lists.Filter(members, isSlice) {
 		for _, service := range members {
-			if unitType(service) == "service" && t.usesSlice(service, slice) {
+			if isService(service) && t.usesSlice(service, slice) {
 				uses = append(uses, serviceunit.SliceUse{Unit: service, Slice: slice})
 			}
 		}

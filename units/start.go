@@ -385,7 +385,7 @@ func (w *starting) resultOf(ctx context.Context, s *session, p *part, st *state,
 	e := startResult{state: st, result: result, hadJob: p.job != 0, since: w.since}
 	if st.activeState == "failed" || result == "failed" || st.waitsForRestart() {
 		e.why = s.failureReason(ctx, p.unit, st)
-	} else if st.inactive() && st.inactiveExit >= w.since && unitType(p.unit) == "service" {
+	} else if st.inactive() && st.inactiveExit >= w.since && isService(p.unit) {
 		e.refused = value[string](s.typeProperties(ctx, p.unit), "Result") == "exec-condition"
 	}
 

@@ -60,11 +60,11 @@ func (t *tree) findStarters() *startSearch {
 	s := &startSearch{tree: t, targets: map[string][]levels.Target{}, found: map[string][]starter{}}
 	roots := slices.Concat(sortedUnits(t.files), sortedUnits(t.listed))
 	for folder := range t.folders {
-		roots = append(roots, strings.TrimSuffix(folder, filepath.Ext(folder)))
+		roots = append(roots, folderUnit(folder))
 	}
 	var atBoot []string
 	members := map[levels.Target][]string{}
-	for _, name := range sortedSet(roots) {
+	for _, name := range lists.Union(roots) {
 		target, own := parseTarget(name)
 		switch {
 		case own && !isTargetOf(t.group, name):
@@ -262,7 +262,7 @@ func (s *startSearch) texts(member string) []string {
 		}
 	}
 
-	return sortedSet(out)
+	return lists.Union(out)
 }
 
 // editCommand returns the command that changes the file with the option of a starter.

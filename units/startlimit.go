@@ -24,13 +24,13 @@ func (d *Driver) giveBackStartLimits(ctx context.Context, s *session, states map
 		stored, _ := d.attempts.Load(unit)
 		last, isKnown := stored.(attempt)
 		st := states[unit]
-		i := slices.IndexFunc(ended, func(member levels.Member) bool { return member.Unit == unit })
+		i := slices.IndexFunc(ended, isMemberNamed(unit))
 		switch {
 		case !isKnown || !st.hasEnded():
 		case last.run != 0 && last.run == st.inactiveExit:
-			ended = append(slices.DeleteFunc(ended, func(member levels.Member) bool { return member.Unit == unit }), last.failure)
+			ended = append(slices.DeleteFunc(ended, isMemberNamed(unit)), last.failure)
 		case st.activeState != "failed" || i < 0 || ended[i].Outcome != levels.OutcomeFailed:
-		case st.inactiveEnter.since(last.at) < stableRunTime && value[uint32](s.typeProperties(ctx, unit, "NRestarts"), "NRestarts") > 0:
+		case st.inactiveEnter.since(last.at) < stableRunTime && serviceValue[uint32](ctx, s, unit, "NRestarts") > 0:
 			d.attempts.Store(unit, attempt{failure: ended[i], run: st.inactiveExit})
 			s.resetStartLimits([]string{unit})
 		}

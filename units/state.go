@@ -28,7 +28,7 @@ const (
 func managerObject() object { return object{systemdName, systemdObject} }
 
 func unitObject(name string) object {
-	return object{systemdName, dbus.ObjectPath(busPath(name))}
+	return object{systemdName, busPath(name)}
 }
 
 // state holds the properties of a unit at one moment. A unit that is not loaded is inactive; one
@@ -105,7 +105,7 @@ func (s *session) readSummary(ctx context.Context, listed []string) map[string]*
 }
 
 func summaryRequest(listed []string) request {
-	return request{managerObject(), systemdManager + ".ListUnitsByNames", []any{listed}}
+	return managerRequest("ListUnitsByNames", listed)
 }
 
 // summaries returns the units in the reply to summaryRequest.
@@ -127,7 +127,7 @@ func summaries(reply *dbus.Call) map[string]*state {
 // readSummaries is readSummary followed by a full read of the missing units.
 func (s *session) readSummaries(ctx context.Context, listed []string) (map[string]*state, error) {
 	states := s.readSummary(ctx, listed)
-	whole, err := s.readAll(ctx, slices.DeleteFunc(slices.Clone(listed), func(name string) bool { return states[name] != nil }))
+	whole, err := s.readAll(ctx, lists.Filter(listed, func(name string) bool { return states[name] == nil }))
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +139,7 @@ func (s *session) readSummaries(ctx context.Context, listed []string) (map[strin
 // loadedUnits returns the loaded units whose names match one of the patterns.
 func (s *session) loadedUnits(ctx context.Context, patterns []string) ([]string, error) {
 	var list []unitStatus
-	err := s.call(ctx, managerObject(), systemdManager+".ListUnitsByPatterns", []string{}, patterns).Store(&list)
+	err := callManager(ctx, s, "ListUnitsByPatterns", []string{}, patterns).Store(&list)
 	switch {
 	case err == nil:
 	case ctx.Err() == nil && s.broken(err):
@@ -207,7 +207,7 @@ func (s *session) readAll(ctx context.Context, listed []string) (map[string]*sta
 		if i == len(calls) { // batch by batch, so that a systemd that hangs costs one time limit
 			calls = append(calls, s.callBatch(ctx, requests[i:min(i+callsPerBatch, len(requests))])...)
 		}
-		var properties map[string]dbus.Variant
+		var properties propertyValues
 		err := calls[i].Store(&properties)
 		switch {
 		case err == nil:
@@ -231,13 +231,13 @@ func (s *session) readSome(ctx context.Context, listed []string, propertiesOf fu
 	var requests []request
 	for _, name := range listed {
 		for _, property := range propertiesOf(name) {
-			requests = append(requests, request{unitObject(name), propertiesGet, []any{unitInterface, property}})
+			requests = append(requests, propertyRequest(name, unitInterface, property))
 		}
 	}
 	calls := s.callAll(ctx, requests)
 	states := make(map[string]*state, len(listed))
 	for _, name := range listed {
-		found := map[string]dbus.Variant{}
+		found := propertyValues{}
 		for _, property := range propertiesOf(name) {
 			var value dbus.Variant
 			err := calls[0].Store(&value)
@@ -265,7 +265,7 @@ func (s *session) read(ctx context.Context, name string) (*state, error) {
 	return states[name], err
 }
 
-func parseState(properties map[string]dbus.Variant) *state {
+func parseState(properties propertyValues) *state {
 	s := &state{
 		id:            value[string](properties, "Id"),
 		loadState:     value[string](properties, "LoadState"),
@@ -289,7 +289,7 @@ func parseState(properties map[string]dbus.Variant) *state {
 		needs:         related(properties, "Requires", "BindsTo", "PartOf"),
 		bindsTo:       related(properties, "BindsTo"),
 		conflicts:     related(properties, "Conflicts", "ConflictedBy"),
-		wants:         sortedSet(related(properties, wantKinds()...)),
+		wants:         lists.Union(related(properties, wantKinds()...)),
 		unitFileState: value[string](properties, "UnitFileState"),
 	}
 	if job := value[[]any](properties, "Job"); len(job) > 0 {
@@ -307,18 +307,21 @@ func (s *state) members() []string {
 	return slices.DeleteFunc(slices.Clone(s.wants), isOwnUnit)
 }
 
+// propertyValues has the properties that systemd has sent, by their names.
+type propertyValues = map[string]dbus.Variant
+
 // value returns one property, or zero if it is missing or of another type.
-func value[T any](properties map[string]dbus.Variant, name string) T {
+func value[T any](properties propertyValues, name string) T {
 	v, _ := properties[name].Value().(T)
 
 	return v
 }
 
 // related returns the units of several kinds of dependencies.
-func related(properties map[string]dbus.Variant, kinds ...string) []string {
+func related(properties propertyValues, kinds ...string) []string {
 	return slices.Concat(lists.Map(kinds, func(kind string) []string { return value[[]string](properties, kind) })...)
 }
 
-func stamp(properties map[string]dbus.Variant, name string) monotonic {
+func stamp(properties propertyValues, name string) monotonic {
 	return monotonic(value[uint64](properties, name))
 }

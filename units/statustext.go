@@ -10,6 +10,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 )
@@ -57,8 +58,7 @@ func (d *Driver) StatusTexts(ctx context.Context, services []string) (map[string
 	if err != nil {
 		return nil, fmt.Errorf("read the status of services: %w", err)
 	}
-	triggers := slices.DeleteFunc(slices.Clone(services), func(unit string) bool { return !serviceunit.StartsJobs(unit) })
-	texts, err := d.failedJobs(ctx, s, triggers)
+	texts, err := d.failedJobs(ctx, s, lists.Filter(services, serviceunit.StartsJobs))
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (d *Driver) StatusTexts(ctx context.Context, services []string) (map[string
 			return nil, fmt.Errorf("read the status of %s: %w", service, err)
 		}
 		reported := value[string](properties, "StatusText")
-		d.statuses.set(unitObject(service).path, reported, true)
+		d.statuses.set(busPath(service), reported, true)
 		if value[string](properties, "ActiveState") == "active" && reported != "" {
 			texts[service] = reported
 		}
@@ -89,7 +89,7 @@ func (d *Driver) StatusTexts(ctx context.Context, services []string) (map[string
 
 // subscribe makes the connection receive the signals about the properties of a service.
 func (w *statusWatch) subscribe(ctx context.Context, s *session, service string) error {
-	path := unitObject(service).path
+	path := busPath(service)
 	if w.isWatching(s.conn, path) {
 		return nil
 	}

@@ -34,7 +34,7 @@ func TestStatusTexts(t *testing.T) {
 	read("trouble")
 	f.set(func() {
 		f.units["a.service"].typed["StatusText"] = ""
-		_ = f.conn.Emit(dbus.ObjectPath(busPath("a.service")), propertiesChanged, serviceInterface,
+		_ = f.conn.Emit(busPath("a.service"), propertiesChanged, serviceInterface,
 			map[string]dbus.Variant{"StatusText": dbus.MakeVariant("")}, []string{})
 	})
 	select {
@@ -68,7 +68,7 @@ func TestTimerReportsItsFailedJob(t *testing.T) {
 		t.Errorf("got %q, %v; want the failure of new.service", texts, err)
 	}
 	f.set(func() {
-		_ = f.conn.Emit(dbus.ObjectPath(busPath("new.service")), propertiesChanged, serviceInterface,
+		_ = f.conn.Emit(busPath("new.service"), propertiesChanged, serviceInterface,
 			map[string]dbus.Variant{"Result": dbus.MakeVariant("success")}, []string{})
 	})
 	select {

@@ -9,8 +9,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/godbus/dbus/v5"
-
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/shell"
@@ -188,7 +186,7 @@ func (w *stopping) countsProcesses(unit string, st *state) bool {
 	isOfMaster := isMasterTarget(w.target) || slices.Contains(w.primaries, unit) ||
 		w.target == "" && slices.Contains(w.driver.memberCache.groupsOf(unit), levels.RoleMaster.String())
 
-	return st.activeState == "failed" || st.inactive() && (w.kill || isOfMaster && unitType(unit) == "service" && !isGeneratedMember(unit))
+	return st.activeState == "failed" || st.inactive() && (w.kill || isOfMaster && isService(unit) && !isGeneratedMember(unit))
 }
 
 // request requests a stop job for every open part that is not inactive.
@@ -212,11 +210,11 @@ func (w *stopping) request(ctx context.Context, s *session) error {
 		}
 	}
 	if w.kill { // before the stop, whose commands must run: they remove an address, for example
-		s.killServing(ctx, slices.DeleteFunc(killable(units), func(unit string) bool { return s.isStopUnderWay(ctx, unit, states[unit]) }))
+		isServing := func(unit string) bool { return hasProcesses(unit) && !s.isStopUnderWay(ctx, unit, states[unit]) }
+		s.killServing(ctx, lists.Filter(units, isServing))
 	}
 	requests := lists.Map(units, func(unit string) request { return enqueueRequest(unit, "stop", "replace") })
-	calls := s.callAll(ctx, requests)
-	for i, call := range calls {
+	for i, call := range s.callAll(ctx, requests) {
 		jobs, err := s.enqueued(ctx, units[i], call)
 		refusal, refused := errors.AsType[*UnitError](err)
 		switch {
@@ -284,7 +282,7 @@ func (w *stopping) handleRemaining(ctx context.Context, s *session, p *part, st 
 		if !w.kill || p.survived > maxSurvivals { // otherwise wait kills them again
 			w.finishPart(p, levels.OutcomeFailed, fmt.Sprintf("%d processes survive the stop", left))
 		}
-	case p.terminatedAt == 0 && s.call(ctx, managerObject(), systemdManager+".KillUnit", p.unit, "all", int32(syscall.SIGTERM)).Err == nil:
+	case p.terminatedAt == 0 && callManager(ctx, s, "KillUnit", p.unit, "all", int32(syscall.SIGTERM)).Err == nil:
 		p.terminatedAt = monotonicNow()
 	}
 
@@ -303,59 +301,26 @@ func (s *session) hasFailedToUndo(ctx context.Context, unit string, results ...s
 // maxSurvivals is how often a stop with Kill finds processes in an inactive unit before it gives up.
 const maxSurvivals = 3
 
-// killable omits units without processes that serve.
-func killable(units []string) []string {
-	return slices.DeleteFunc(slices.Clone(units), func(unit string) bool { return !hasProcesses(unit) })
-}
-
 // killAll sends SIGKILL to "all" processes of the units, or only to their "main" ones. It ignores
 // the replies, because a unit without processes is an error too.
 func (s *session) killAll(ctx context.Context, units []string, whom string) {
-	requests := lists.Map(units, func(unit string) request { return killRequest(unit, whom) })
-	s.callAll(ctx, requests)
+	s.callAll(ctx, lists.Map(units, func(unit string) request { return killRequest(unit, whom) }))
 }
 
 // killServing is killAll for all processes, but spares the stop commands of addresses and routes. The guard requests those stops too,
 // so they may begin at any moment.
-func (s *session) killServing(ctx context.Context, units []string) []*dbus.Call {
-	requests := make([]request, len(units))
-	for i, unit := range units {
-		whom := "all"
+func (s *session) killServing(ctx context.Context, units []string) {
+	s.callAll(ctx, lists.Map(units, func(unit string) request {
 		if addressunit.Is(unit) || unit == names.RoutesUnit {
-			whom = "main"
+			return killRequest(unit, "main")
 		}
-		requests[i] = killRequest(unit, whom)
-	}
 
-	return s.callAll(ctx, requests)
+		return killRequest(unit, "all")
+	}))
 }
 
 func killRequest(unit, whom string) request {
-	return request{managerObject(), systemdManager + ".KillUnit", []any{unit, whom, int32(syscall.SIGKILL)}}
-}
-
-// Kill sends SIGKILL to every process in the control groups of the units, except the stop commands of addresses and routes. It does not
-// wait for their end and does not prevent a restart by systemd; Stop does both. A unit that is not loaded is no error.
-func (d *Driver) Kill(ctx context.Context, units []string) error {
-	s, err := d.link.session(ctx)
-	if err != nil {
-		return fmt.Errorf("kill units: %w", err)
-	}
-	var errs []error
-	units = killable(units)
-	for i, call := range s.killServing(ctx, units) {
-		switch _, refused := errors.AsType[dbus.Error](call.Err); {
-		case call.Err == nil, isRemote(call.Err, systemdName+".NoSuchUnit", systemdName+".NoSuchProcess"):
-		case s.broken(call.Err):
-			errs = append(errs, fmt.Errorf("%w: kill unit %s: %w", ErrNoBus, units[i], call.Err))
-		case refused:
-			errs = append(errs, newUnitError(units[i], call.Err))
-		default:
-			errs = append(errs, fmt.Errorf("kill unit %s: %w", units[i], call.Err))
-		}
-	}
-
-	return errors.Join(errs...)
+	return managerRequest("KillUnit", unit, whom, int32(syscall.SIGKILL))
 }
 
 // unitProcess is an entry of GetUnitProcesses.
@@ -366,7 +331,7 @@ type unitProcess struct {
 }
 
 func (s *session) listProcesses(ctx context.Context, unit string) (processes []unitProcess, err error) {
-	err = s.call(ctx, managerObject(), systemdManager+".GetUnitProcesses", unit).Store(&processes)
+	err = callManager(ctx, s, "GetUnitProcesses", unit).Store(&processes)
 
 	return processes, err
 }

@@ -45,9 +45,11 @@ func TestKillSparesTheStopOfAddressesAndRoutes(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
 	spared := []string{"cssc-address@192.0.2.9.service", "cssc-addresses@master.service", "cssc-routes.service"}
-	if err := newDriver(t, f).Kill(t.Context(), append([]string{"a.service"}, spared...)); err != nil {
+	s, err := newDriver(t, f).link.session(t.Context())
+	if err != nil {
 		t.Fatal(err)
 	}
+	s.killServing(t.Context(), append([]string{"a.service"}, spared...))
 	f.called(t, "KillUnit a.service all 9", 1)
 	for _, unit := range spared {
 		f.called(t, "KillUnit "+unit+" main 9", 1)

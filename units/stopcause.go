@@ -44,7 +44,7 @@ func (d *Driver) interruptedAt(unit string, st *state) monotonic {
 // describeStop adds what may have caused a stop. The reason changes with the package manager, so that the caller notices its end.
 func (d *Driver) describeStop(ctx context.Context, s *session, member *levels.Member, stopped *state) {
 	d.describeNeeds(ctx, s, member, stopped)
-	services := lists.Filter(stopped.needs, func(unit string) bool { return member.IsNeedAway && unitType(unit) == "service" })
+	services := lists.Filter(stopped.needs, func(unit string) bool { return member.IsNeedAway && isService(unit) })
 	if awaitsPackage := d.describePackages(ctx, s, member, append(services, member.Unit)); awaitsPackage || member.IsNeedAway {
 		d.watch.readAgain(d.pollInterval, d.notifyChanged)
 	}

@@ -2,7 +2,6 @@ package units
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,33 +14,34 @@ import (
 // Active returns those of the units that are active and have no job, their subunits, and what they have started as a
 // socket, a timer or a path. The value reports whether the unit has a condition on the file of a
 // role. Without the file, systemd would not start it again.
-func (d *Driver) Active(ctx context.Context, units []string) (map[string]bool, error) {
+func (d *Driver) Active(ctx context.Context, units []string) (_ map[string]bool, err error) {
 	if len(units) == 0 {
 		return nil, nil
 	}
+	defer prefixError(&err, "find active units")
 	s, err := d.link.session(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("find active units: %w", err)
+		return nil, err
 	}
 	subunits, err := d.readSubunits(ctx, s, units)
 	if err != nil {
-		return nil, fmt.Errorf("find active units: %w", err)
+		return nil, err
 	}
 	units = slices.Concat(units, allUnits(subunits))
-	triggers := slices.DeleteFunc(slices.Clone(units), func(unit string) bool { return unitType(unit) == "slice" }) // it stands for its units
+	triggers := slices.DeleteFunc(slices.Clone(units), isSlice) // it stands for its units
 	triggered, err := s.triggeredUnits(ctx, triggers, d.memberCache.contains)
 	if err != nil {
-		return nil, fmt.Errorf("find active units: %w", err)
+		return nil, err
 	}
 	units = slices.Concat(units, triggered)
 	states, err := s.readSummaries(ctx, units)
 	if err != nil {
-		return nil, fmt.Errorf("find active units: %w", err)
+		return nil, err
 	}
 	active := map[string]bool{}
 	for _, unit := range units {
 		st := states[unit]
-		isUsed := st.active() || unitType(unit) == "slice" && s.mayHaveProcesses(ctx, unit) // units start in an inactive slice, too
+		isUsed := st.active() || isSlice(unit) && s.mayHaveProcesses(ctx, unit) // units start in an inactive slice, too
 		if isUsed && st.job == 0 {
 			conditions := s.call(ctx, unitObject(unit), propertiesGet, unitInterface, "Conditions")
 			active[unit] = hasRoleCondition(conditions, names.DirOf(s.group, names.RunDir))

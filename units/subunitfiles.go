@@ -73,7 +73,7 @@ func (t *tree) readPartOf(unit string) (wholes []string) {
 		if !bytes.Contains(text, []byte("PartOf")) {
 			continue
 		}
-		for _, option := range parseUnitFile(bytes.NewReader(text)) {
+		for _, option := range parseUnitFile(text) {
 			if option.Section == "Unit" && option.Name == "PartOf" {
 				wholes = append(wholes, strings.Fields(option.Value)...)
 			}
@@ -100,7 +100,7 @@ func (t *tree) unstartedSubunits(member string) []string {
 	var out []string
 	for _, unit := range sortedUnits(t.enabledUnits()) {
 		isSubunit := slices.Contains(subunits, unit) || slices.Contains(subunits, template(unit))
-		if isSubunit && unitType(unit) == "service" && !slices.Contains(started, unit) && t.listedAt(unit) == nil && t.attachedAt(unit) == nil {
+		if isSubunit && isService(unit) && !slices.Contains(started, unit) && t.listedAt(unit) == nil && t.attachedAt(unit) == nil {
 			out = append(out, unit+" is enabled and shares its role by PartOf=, but does not start with it; run: "+serviceCommand(unit, listed[0]))
 		}
 	}

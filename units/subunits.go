@@ -23,7 +23,7 @@ const maxScriptTime = 90 * time.Second
 type subunitMap map[string][]string
 
 func mayHaveSubunits(unit string) bool {
-	return (unitType(unit) == "service" || unitType(unit) == "target") && mayKill(unit) && !isGeneratedMember(unit)
+	return (isService(unit) || unitType(unit) == "target") && mayKill(unit) && !isGeneratedMember(unit)
 }
 
 // readSubunits asks systemd each time, because it knows only the units that it has loaded.
@@ -34,7 +34,7 @@ func (d *Driver) readSubunits(ctx context.Context, s *session, members []string)
 	for range maxNesting {
 		asked := slices.DeleteFunc(next, func(at step) bool { return !mayHaveSubunits(at.unit) })
 		requests := lists.Map(asked, func(at step) request {
-			return request{unitObject(at.unit), propertiesGet, []any{unitInterface, "ConsistsOf"}}
+			return propertyRequest(at.unit, unitInterface, "ConsistsOf")
 		})
 		next = nil
 		for i, call := range s.callAll(ctx, requests) {
@@ -118,8 +118,8 @@ func (s *session) attributeToMembers(ctx context.Context, ended []levels.Member,
 	all := allUnits(subunits)
 	out := slices.DeleteFunc(slices.Clone(ended), func(m levels.Member) bool { return slices.Contains(all, m.Unit) })
 	for _, member := range sortedUnits(subunits) {
-		causes := slices.DeleteFunc(slices.Clone(ended), func(m levels.Member) bool { return !slices.Contains(subunits[member], m.Unit) })
-		if len(causes) == 0 || slices.ContainsFunc(out, func(m levels.Member) bool { return m.Unit == member }) {
+		causes := lists.Filter(ended, func(m levels.Member) bool { return slices.Contains(subunits[member], m.Unit) })
+		if len(causes) == 0 || slices.ContainsFunc(out, isMemberNamed(member)) {
 			continue
 		}
 		missing, err := s.missingSubunits(ctx, member, subunits[member], nil)

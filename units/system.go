@@ -97,7 +97,7 @@ func (s *System) handleSignal(signal *dbus.Signal) {
 	switch signal.Name {
 	case loginManager + ".PrepareForShutdownWithMetadata":
 		kind := ""
-		if metadata, ok := argument[map[string]dbus.Variant](signal, 1); ok && begins {
+		if metadata, ok := argument[propertyValues](signal, 1); ok && begins {
 			kind, _ = metadata["type"].Value().(string)
 		}
 		s.mu.Lock()
@@ -331,7 +331,7 @@ func (s *System) End(ctx context.Context, mode levels.Mode, report func(step str
 // EndAtOnce is End without logind, and so waits for no inhibitor.
 func (s *System) EndAtOnce(ctx context.Context, mode levels.Mode, report func(step string, err error)) error {
 	if isPreparing, _ := s.PreparingForShutdown(ctx); isPreparing { // its own reboot would race with this power-off
-		_ = s.step(ctx, targetTimeout, request{managerObject(), systemdManager + ".StopUnit", []any{"systemd-logind.service", "replace"}})
+		_ = s.step(ctx, targetTimeout, managerRequest("StopUnit", "systemd-logind.service", "replace"))
 	}
 
 	return s.end(ctx, mode, report, false)
@@ -351,8 +351,8 @@ func (s *System) end(ctx context.Context, mode levels.Mode, report func(step str
 		request
 	}{
 		{stepLogind, loginTimeout, request{loginObject(), loginManager + "." + calls.login, []any{calls.flags}}},
-		{stepTarget, targetTimeout, request{managerObject(), systemdManager + ".StartUnit", []any{calls.target, "replace-irreversibly"}}},
-		{stepForce, targetTimeout, request{managerObject(), systemdManager + "." + calls.force, calls.arguments}},
+		{stepTarget, targetTimeout, managerRequest("StartUnit", calls.target, "replace-irreversibly")},
+		{stepForce, targetTimeout, managerRequest(calls.force, calls.arguments...)},
 	}
 	if !asksLogind {
 		steps = steps[1:]

@@ -178,8 +178,7 @@ func (t *task) wait(ctx context.Context, s *session, finish func(p *part, st *st
 	if t.kill {
 		interval = killInterval
 	}
-	ticker := time.NewTicker(interval)
-	defer ticker.Stop()
+	ticks := time.Tick(interval)
 	var progressTicks <-chan time.Time
 	if t.progress != nil && !t.kill {
 		progressTicks = time.Tick(progressInterval)
@@ -204,10 +203,10 @@ func (t *task) wait(ctx context.Context, s *session, finish func(p *part, st *st
 		case <-progressTicks:
 			t.progress.check(ctx, s, t)
 			all = false
-		case <-ticker.C:
+		case <-ticks:
 			all = true
 			if t.kill {
-				s.killAgain(ctx, killable(open), kills)
+				s.killAgain(ctx, lists.Filter(open, hasProcesses), kills)
 			}
 		}
 	}
@@ -236,12 +235,11 @@ func (s *session) killAgain(ctx context.Context, units []string, kills map[strin
 // batchJobEnds waits up to jobBatchDelay for the end of the other jobs. Reading many units with one
 // call costs PID 1 hardly more than reading one.
 func (t *task) batchJobEnds(ctx context.Context, s *session) {
-	timer := time.NewTimer(jobBatchDelay)
-	defer timer.Stop()
+	limit := time.After(jobBatchDelay)
 	for slices.ContainsFunc(t.parts, t.isJobPending) {
 		select {
 		case <-t.wake:
-		case <-timer.C:
+		case <-limit:
 			return
 		case <-ctx.Done():
 			return

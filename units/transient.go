@@ -106,7 +106,7 @@ func (s *session) startTransientUnit(ctx context.Context, unit string, propertie
 		Properties []unitProperty
 	}
 
-	return s.call(ctx, managerObject(), systemdManager+".StartTransientUnit", unit, "fail", properties, []auxiliary{}).Err
+	return callManager(ctx, s, "StartTransientUnit", unit, "fail", properties, []auxiliary{}).Err
 }
 
 // StartService asks systemd to start a service, and does not wait for it. It replaces no stop.

@@ -37,10 +37,9 @@ func (t *tree) needsEntry(target, unit string) bool {
 	if group, _ := names.SplitUnit(target); group == "" {
 		return false
 	}
-	parsed, _ := parseTarget(target)
-	role, err := levels.ParseRole(parsed.Group)
+	_, isLeading := leadingRole(target)
 
-	return err == nil && role.Leads() && !t.isOfCSSC(unit)
+	return isLeading && !t.isOfCSSC(unit)
 }
 
 // isOfCSSC reports whether a unit comes from the configuration, or from an adapter, which has its in-sync set in one group.
@@ -80,7 +79,7 @@ func (i *Installed) unlisted() map[string]string {
 	found := map[string]string{}
 	for _, link := range i.IgnoredLinks() {
 		folder := filepath.Dir(link)
-		found[i.ignored[link]] = strings.TrimSuffix(folder, filepath.Ext(folder))
+		found[i.ignored[link]] = folderUnit(folder)
 	}
 	owned := i.owned()
 	maps.DeleteFunc(found, func(unit, target string) bool {

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/godbus/dbus/v5"
-
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 )
@@ -86,7 +84,7 @@ func (s *session) addWriter(ctx context.Context, w *serviceunit.Writer, unit str
 }
 
 // noteRun prefers the start of the main process, because what ExecStartPre= prepares is not the work of the service.
-func noteRun(w *serviceunit.Writer, found map[string]dbus.Variant) {
+func noteRun(w *serviceunit.Writer, found propertyValues) {
 	switch isActive := !slices.Contains([]string{"inactive", "failed"}, value[string](found, "ActiveState")); {
 	case isActive && !w.IsActive:
 		w.IsActive = true
@@ -101,7 +99,7 @@ func noteRun(w *serviceunit.Writer, found map[string]dbus.Variant) {
 	}
 }
 
-func writableFolders(found map[string]dbus.Variant) []string {
+func writableFolders(found propertyValues) []string {
 	folders := lists.Map(value[[]string](found, "StateDirectory"), func(name string) string { return filepath.Join("/var/lib", name) })
 	named := slices.Concat(value[[]string](found, "ReadWritePaths"), firstFields(found, "BindPaths"))
 	for _, folder := range append(named, value[string](found, "WorkingDirectory")) {
@@ -114,7 +112,7 @@ func writableFolders(found map[string]dbus.Variant) []string {
 }
 
 // firstFields returns the text with which each structure of a list begins.
-func firstFields(found map[string]dbus.Variant, name string) []string {
+func firstFields(found propertyValues, name string) []string {
 	return lists.FilterMap(value[[][]any](found, name), func(fields []any) (string, bool) {
 		text, isText := fields[0].(string)
 

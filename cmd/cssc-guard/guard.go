@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -227,7 +228,7 @@ func (g *guard) readLease() {
 	switch {
 	case err == nil:
 		if g.lastRecord.Held != record.Held || g.lastRecord.Term != record.Term {
-			g.host.log(msgLeaseRecorded, field{"term", number(record.Term)}, field{"held", boolean(record.Held)})
+			g.host.log(msgLeaseRecorded, field{"term", number(record.Term)}, field{"held", strconv.FormatBool(record.Held)})
 		}
 		g.noteLeaseLength(record)
 		g.lastRecord = record
@@ -249,5 +250,5 @@ func (g *guard) logReadError(why string) {
 	}
 	g.readError = why
 	g.nextErrorLog = now + int64(logInterval)
-	g.host.log(msgLeaseUnreadable, field{"error", why}, field{"held", boolean(g.lastRecord.Held)})
+	g.host.log(msgLeaseUnreadable, field{"error", why}, field{"held", strconv.FormatBool(g.lastRecord.Held)})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/sdnotify"
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
@@ -89,7 +90,7 @@ func (w *systemHost) start() {
 // disk fails.
 func (w *systemHost) warmUp() {
 	const missingGroup = "/cssc-guard-rehearsal"
-	_ = w.killMember(missingGroup)
+	_ = w.killGroup(missingGroup)
 	_ = w.inspect(missingGroup)
 	_ = w.populated(missingGroup)
 	_ = w.hasUnexecutedChild(missingGroup)
@@ -120,7 +121,7 @@ func (w *systemHost) requestList() {
 	})
 }
 
-func (w *systemHost) expediteList() { w.systemd.skipRest() }
+func (w *systemHost) expediteList() { async.Wake(w.systemd.urgent) }
 
 func (w *systemHost) disconnect() {
 	if w.disconnected {
@@ -149,9 +150,8 @@ func (w *systemHost) kill(members []string) {
 	w.systemd.commandQueue.enqueue(func(p *pendingRequests) { p.kill = lists.AppendNew(p.kill, members...) })
 }
 
-func (w *systemHost) killGroup(group string) error { return w.killMember(group) }
-func (w *systemHost) lastError() string            { return w.systemd.lastError() }
-func (w *systemHost) ping()                        { w.notify.Send("WATCHDOG=1") }
+func (w *systemHost) lastError() string { return w.systemd.lastError() }
+func (w *systemHost) ping()             { w.notify.Send("WATCHDOG=1") }
 
 func (w *systemHost) isSystemdResponsive() bool { return w.systemd.isResponsive() }
 
@@ -159,7 +159,9 @@ func (w *systemHost) setWatchdog(timeout time.Duration) bool {
 	return w.notify.Send("WATCHDOG_USEC=" + signed(timeout.Microseconds()))
 }
 
-func (w *systemHost) log(kind messageKind, fields ...field) { w.journal.put(kind, fields) }
+func (w *systemHost) log(kind messageKind, fields ...field) {
+	w.journal.put(kind, fields)
+}
 
 // reboot asks PID 1 for the reboot, which syncs the file systems first. After the grace time it
 // calls reboot(2), so that neither a hanging PID 1 nor the disk can prevent the reboot.

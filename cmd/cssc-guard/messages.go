@@ -73,4 +73,3 @@ type field struct{ key, value string }
 
 func number(n uint64) string { return strconv.FormatUint(n, 10) }
 func signed(n int64) string  { return strconv.FormatInt(n, 10) }
-func boolean(b bool) string  { return strconv.FormatBool(b) }

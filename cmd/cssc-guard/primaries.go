@@ -24,7 +24,7 @@ func (s *systemdClient) primaries() []string {
 
 // read asks PID 1 for the members of the targets and for the primaries.
 func (s *systemdClient) read(ctx context.Context, conn *units.PrivateConn, former []string) ([]units.MasterMember, error) {
-	members, err := conn.MasterMembersWith(ctx, former)
+	members, err := conn.MasterMembers(ctx, former)
 	if err != nil {
 		return nil, err
 	}

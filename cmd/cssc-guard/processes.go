@@ -152,8 +152,8 @@ func belongsTo(all map[int]process, pid, command int) bool {
 	return false
 }
 
-// killMember kills the processes of a member. It spares the stop command of a resource, which would otherwise start over.
-func (g groups) killMember(group string) error {
+// killGroup kills the processes of a member. It spares the stop command of a resource, which would otherwise start over.
+func (g groups) killGroup(group string) error {
 	if !g.isResourceStopping(group) {
 		if err := g.kill(group); !errors.Is(err, fs.ErrNotExist) { // Linux before 5.14 has no cgroup.kill
 			return err

@@ -3,6 +3,7 @@ package main
 import (
 	"path"
 	"slices"
+	"strconv"
 	"time"
 )
 
@@ -91,7 +92,7 @@ func (g *guard) reportSurvivor(members []*memberState, list memberList, now int6
 		listed = time.Duration(now - list.since).String()
 	}
 	g.host.log(msgMemberSurvives, field{"term", number(t.term)}, field{"unit", unit}, field{"reason", why},
-		field{"fence", boolean(g.lastRecord.SelfFence)}, field{"listed", listed}, field{"pid1", g.host.lastError()})
+		field{"fence", strconv.FormatBool(g.lastRecord.SelfFence)}, field{"listed", listed}, field{"pid1", g.host.lastError()})
 	if g.lastRecord.SelfFence {
 		g.host.reboot(t.grace, rebootReason{Term: t.term, Unit: unit, Reason: why})
 	}

@@ -41,7 +41,7 @@ type systemdClient struct {
 	// awaitsList is set from a request for a list until one arrives. received is the message count that isResponsive last saw.
 	awaitsList atomic.Bool
 	received   uint64
-	// urgent carries the request of skipRest. It has capacity 1 and is never closed.
+	// urgent ends the current pause between two lists, or else the next one. It has capacity 1 and is never closed.
 	urgent chan struct{}
 }
 
@@ -121,11 +121,6 @@ func (s *systemdClient) restAfterList(ctx context.Context, took, used time.Durat
 	case <-s.urgent:
 	case <-ctx.Done():
 	}
-}
-
-// skipRest ends the current pause between two lists, or else the next one.
-func (s *systemdClient) skipRest() {
-	async.Wake(s.urgent)
 }
 
 // run handles one queue until ctx ends. The list queue also requests a list after a reported

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/godbus/dbus/v5"
-
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -114,10 +112,11 @@ func (c *Client) Rollout(ctx context.Context, generation uint64) ([]levels.NodeR
 }
 
 // applyOptions returns the options of Apply and ApplyConfiguration. Apply rejects a base, so that it is never ignored.
-func applyOptions(request levels.ApplyRequest) map[string]dbus.Variant {
+func applyOptions(request levels.ApplyRequest) map[string]any {
 	options := givenOptions(map[string]any{"reason": request.Reason, "force": request.Force, "keep-keys": request.KeepKeys})
 	if request.Base != nil {
-		options["base"] = dbus.MakeVariant(*request.Base)
+		options["base"] = *request.Base
 	}
+
 	return options
 }

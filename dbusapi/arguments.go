@@ -155,7 +155,7 @@ func parseRegistration(body []any) (levels.Registration, error) {
 	}
 	registration = levels.Registration{Component: component, Position: position, IsPrimary: sequence == levels.PrimaryWord}
 	registration.Cookie, _ = values["cookie"].(uint64)
-	registration.IsRenewal, _ = values["renew"].(bool)
+	registration.IsRenewal = values["renew"] == true
 	registration.CatchUp = values["catch-up"] == true
 	registration.NoCatchUp = values["catch-up"] == false
 	if registration.Unit, err = serviceOption(values, "unit", "redis-server.service"); err != nil {
@@ -193,12 +193,11 @@ func parseOperation(body []any) (machine.OperationRequested, error) {
 	if err != nil {
 		return request, err
 	}
-	request = machine.OperationRequested{Kind: kind, Reason: reason}
-	request.Force, _ = values["force"].(bool)
-	request.CallbacksOnly, _ = values["callbacks-only"].(bool)
+	request = machine.OperationRequested{
+		Kind: kind, Reason: reason, Force: values["force"] == true, CallbacksOnly: values["callbacks-only"] == true,
+		Cancels: values["cancel"] == true, IsOfAll: values["all"] == true,
+	}
 	request.Unit, _ = values["run"].(string)
-	request.Cancels, _ = values["cancel"].(bool)
-	request.IsOfAll, _ = values["all"].(bool)
 	for _, own := range []struct {
 		key     string
 		isGiven bool

@@ -109,12 +109,11 @@ type preparedCall struct {
 	instead func(ctx context.Context) ([]any, error)
 }
 
-// method describes one method with the types of its arguments and results.
+// method describes one method with the types of its arguments.
 type method struct {
-	iface, name string
-	in, out     string
-	permission  permission
-	prepare     preparer
+	name, in   string
+	permission permission
+	prepare    preparer
 }
 
 // preparer checks the values of the arguments, after method.check has checked their types and the flags.

@@ -49,7 +49,7 @@ func checkCheckpoint(component string, data []byte) error {
 // checkpointSignals returns a signal for each checkpoint that is new, changed or deleted. A new agent thus announces all of them.
 func checkpointSignals(before, after *Status) (messages []*dbus.Message) {
 	add := func(component string, version uint64) {
-		messages = append(messages, managerSignal(EventCheckpointChanged, component, version, map[string]dbus.Variant{}))
+		messages = append(messages, managerSignal(EventCheckpointChanged, component, version, map[string]any{}))
 	}
 	for _, now := range after.Checkpoints {
 		if !slices.Contains(before.Checkpoints, now) {
@@ -67,9 +67,7 @@ func checkpointSignals(before, after *Status) (messages []*dbus.Message) {
 
 // Checkpoint returns the newest checkpoint of a component, or the zero value. The call needs a master, which confirms the answer.
 func (c *Client) Checkpoint(ctx context.Context, component string) (found levels.Checkpoint, err error) {
-	var term uint64
-	err = c.manager(ctx, "GetCheckpoint", []any{component, uint64(0)}, &found.Data, &found.Version, &term)
-	found.Term = levels.Term(term)
+	err = c.manager(ctx, "GetCheckpoint", []any{component, uint64(0)}, &found.Data, &found.Version, (*uint64)(&found.Term))
 
 	return found, err
 }

@@ -2,9 +2,8 @@ package dbusapi
 
 import (
 	"context"
+	"maps"
 	"reflect"
-
-	"github.com/godbus/dbus/v5"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
@@ -27,7 +26,7 @@ func (c *Client) Keys(ctx context.Context, request levels.KeyRequest) ([]levels.
 // ResetVoter founds the cluster without the unreachable nodes, if no reachable node has a record of the voters.
 // The caller confirms that those nodes are off and stay off; otherwise there may be two masters.
 func (c *Client) ResetVoter(ctx context.Context) error {
-	return c.manager(ctx, "ResetVoter", []any{uint64(0)})
+	return c.request(ctx, "ResetVoter", uint64(0))
 }
 
 // Failover passes on an operator's statement that a node is off. The field By of the request is not
@@ -37,20 +36,16 @@ func (c *Client) Failover(ctx context.Context, request levels.FailoverRequest) e
 		"reason": request.Reason, optionAcceptLoss: request.AcceptsDataLoss, optionForce: request.Force, optionLastResort: request.IsLastResort,
 	})
 
-	return c.manager(ctx, "Failover", []any{string(request.Fenced), uint64(0), options})
+	return c.request(ctx, "Failover", string(request.Fenced), uint64(0), options)
 }
 
-// givenOptions returns the a{sv} of a request. It omits zero values, because an agent refuses the keys that it does not know.
-func givenOptions(values map[string]any) map[string]dbus.Variant {
-	options := map[string]dbus.Variant{}
-	for key, value := range values {
-		if !reflect.ValueOf(value).IsZero() {
-			options[key] = dbus.MakeVariant(value)
-		}
-	}
-	return options
+// givenOptions makes the values the a{sv} of a request. It deletes zero values, because an agent refuses the keys that it does not know.
+func givenOptions(values map[string]any) map[string]any {
+	maps.DeleteFunc(values, func(_ string, value any) bool { return reflect.ValueOf(value).IsZero() })
+
+	return values
 }
 
-func reasonOption(reason string) map[string]dbus.Variant {
+func reasonOption(reason string) map[string]any {
 	return givenOptions(map[string]any{"reason": reason})
 }

@@ -40,7 +40,7 @@ func (r *OperationRequest) arguments() []any {
 		"run": r.Unit, "cancel": r.Cancels, "all": r.IsOfAll,
 	})
 	if r.Mode != levels.ModeNone {
-		options["mode"] = dbus.MakeVariant(r.Mode.String())
+		options["mode"] = r.Mode.String()
 	}
 
 	return []any{r.Kind.String(), string(r.Node), flagIf(r.Mode == levels.ModeNoboot, FlagNoboot), options}
@@ -133,6 +133,11 @@ func fetch[T any](ctx context.Context, c *Client, method string, arguments ...an
 	return answer, err
 }
 
+// request calls a method of the manager that has no result.
+func (c *Client) request(ctx context.Context, method string, arguments ...any) error {
+	return c.manager(ctx, method, arguments)
+}
+
 func historyLimit(limit int) uint32 { return uint32(max(0, min(limit, maxHistoryLimit))) }
 
 // StatusText returns the JSON document that Status decodes.
@@ -176,25 +181,25 @@ func (c *Client) Config(ctx context.Context, key string) (any, error) {
 
 // Retry invokes the failed participants of a held run again.
 func (c *Client) Retry(ctx context.Context, sequence levels.Sequence) error {
-	return c.manager(ctx, "Retry", []any{sequence.String(), uint64(0)})
+	return c.request(ctx, "Retry", sequence.String(), uint64(0))
 }
 
 // Skip continues a held run without its failed participants.
 func (c *Client) Skip(ctx context.Context, sequence levels.Sequence) error {
-	return c.manager(ctx, "Skip", []any{sequence.String(), uint64(0)})
+	return c.request(ctx, "Skip", sequence.String(), uint64(0))
 }
 
 // Abort ends a held run as failed.
 func (c *Client) Abort(ctx context.Context, sequence levels.Sequence) error {
-	return c.manager(ctx, "Abort", []any{sequence.String(), uint64(0)})
+	return c.request(ctx, "Abort", sequence.String(), uint64(0))
 }
 
 // Sync starts missing members of reached levels.
 func (c *Client) Sync(ctx context.Context) error {
-	return c.manager(ctx, "Sync", []any{uint64(0)})
+	return c.request(ctx, "Sync", uint64(0))
 }
 
 // Reload makes the agent load its configuration again.
 func (c *Client) Reload(ctx context.Context) error {
-	return c.manager(ctx, "Reload", []any{uint64(0)})
+	return c.request(ctx, "Reload", uint64(0))
 }

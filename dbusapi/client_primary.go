@@ -182,7 +182,7 @@ func (c *Client) renew(ctx context.Context, link *clientLink, r *desiredRegistra
 		return err
 	}
 	var path dbus.ObjectPath
-	options := map[string]dbus.Variant{"renew": dbus.MakeVariant(true)}
+	options := map[string]any{"renew": true}
 	arguments := []any{r.registration.Component, levels.PrimaryWord, int32(r.registration.Level), options}
 	if err := link.manager(ctx, "RegisterCallback", arguments, &path); err != nil {
 		return err

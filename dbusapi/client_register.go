@@ -280,21 +280,21 @@ func (c *Client) ensureRegistered(ctx context.Context, link *clientLink, r *desi
 	if err := c.subscribeCancellation(ctx, link); err != nil {
 		return err
 	}
-	options := map[string]dbus.Variant{"cookie": dbus.MakeVariant(r.registration.Cookie)}
+	options := map[string]any{"cookie": r.registration.Cookie}
 	if r.registration.Timeout != 0 {
-		options["timeout-usec"] = dbus.MakeVariant(uint64(r.registration.Timeout.Microseconds()))
+		options["timeout-usec"] = uint64(r.registration.Timeout.Microseconds())
 	}
 	if r.registration.OnFailure != levels.PolicyInherit {
-		options["on-failure"] = dbus.MakeVariant(r.registration.OnFailure.String())
+		options["on-failure"] = r.registration.OnFailure.String()
 	}
 	if r.registration.CatchUp || r.registration.NoCatchUp {
-		options["catch-up"] = dbus.MakeVariant(!r.registration.NoCatchUp)
+		options["catch-up"] = !r.registration.NoCatchUp
 	}
 	sequence := r.registration.Sequence.String()
 	if r.primary != nil {
 		sequence = levels.PrimaryWord
 		if r.primary.Unit != "" {
-			options["unit"] = dbus.MakeVariant(r.primary.Unit)
+			options["unit"] = r.primary.Unit
 		}
 	}
 	var path dbus.ObjectPath

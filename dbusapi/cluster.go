@@ -79,10 +79,11 @@ func (s *Server) prepareFailover(c *call) (preparedCall, error) {
 	if err != nil {
 		return preparedCall{}, fmt.Errorf("failover: %w", err)
 	}
-	request := levels.FailoverRequest{Fenced: levels.NodeID(fenced), Reason: reason}
-	request.AcceptsDataLoss, _ = values[optionAcceptLoss].(bool)
-	request.Force, _ = values[optionForce].(bool)
-	if request.IsLastResort, _ = values[optionLastResort].(bool); request.IsLastResort && fenced != "" {
+	request := levels.FailoverRequest{
+		Fenced: levels.NodeID(fenced), Reason: reason, AcceptsDataLoss: values[optionAcceptLoss] == true,
+		Force: values[optionForce] == true, IsLastResort: values[optionLastResort] == true,
+	}
+	if request.IsLastResort && fenced != "" {
 		return preparedCall{}, fmt.Errorf("failover: %w: the last resort stands for all unreachable nodes, so name none", levels.ErrInvalid)
 	}
 	now, err := s.status()

@@ -20,7 +20,7 @@ func (s *Server) preparePlanConfiguration(c *call) (preparedCall, error) {
 		plan, err := s.backend.PlanConfiguration(ctx, request)
 
 		return []any{lists.Map(plan.Steps, func(step levels.ConfigStep) configStepRow {
-			nodes := lists.Map(step.Nodes, func(node levels.NodeID) string { return printable(string(node)) })
+			nodes := lists.Map(lists.Convert[string](step.Nodes), printable)
 
 			return configStepRow{string(step.Kind), nodes, printable(step.Text)}
 		}), plan.Base}, err

@@ -106,13 +106,12 @@ func (s *Server) prepareJoin(c *call) (preparedCall, error) {
 // Apply replaces the configuration of every node, or with DryRun only returns the changes. The
 // field By of the request is not sent, and a Base needs ApplyConfiguration.
 func (c *Client) Apply(ctx context.Context, request levels.ApplyRequest) ([]string, error) {
-	var steps []string
 	arguments, err := applyArguments(request)
-	if err == nil {
-		err = c.manager(ctx, "Apply", arguments, &steps)
+	if err != nil {
+		return nil, err
 	}
 
-	return steps, err
+	return fetch[[]string](ctx, c, "Apply", arguments...)
 }
 
 // applyOverhead is room for the header of a call and for the options without the text of the reason.
@@ -134,7 +133,8 @@ func applyArguments(request levels.ApplyRequest) ([]any, error) {
 // Join takes over the configuration of the cluster of the given member and restarts the agent. The
 // field By of the request is not sent.
 func (c *Client) Join(ctx context.Context, request levels.JoinRequest) ([]string, error) {
-	options := map[string]dbus.Variant{"keyring": dbus.MakeVariant(request.Keyring)}
+	options := map[string]any{"keyring": request.Keyring}
+
 	return fetch[[]string](ctx, c, "Join", request.Address, dryRunFlag(request.DryRun), options)
 }
 
@@ -142,5 +142,5 @@ func dryRunFlag(dryRun bool) uint64 { return flagIf(dryRun, FlagDryRun) }
 
 // ForgetCluster removes the agent's node from its cluster, so that it can join another one.
 func (c *Client) ForgetCluster(ctx context.Context) error {
-	return c.manager(ctx, "ForgetCluster", []any{uint64(0)})
+	return c.request(ctx, "ForgetCluster", uint64(0))
 }

@@ -111,6 +111,13 @@ func encodeError(err error) (name, text string) {
 	return standardErrors + "Failed", err.Error()
 }
 
+// isRemote reports whether err is a D-Bus error with the name.
+func isRemote(err error, name string) bool {
+	remote, ok := errors.AsType[dbus.Error](err)
+
+	return ok && remote.Name == name
+}
+
 // decodeError is the inverse of encodeError, for the error of a call.
 func decodeError(err error) error {
 	remote, ok := errors.AsType[dbus.Error](err)

@@ -67,7 +67,7 @@ func (s *session) credentials(ctx context.Context, name string) (uid, pid uint32
 		return 0, 0, err
 	}
 	err = (<-process.Done).Store(&pid)
-	if remote, ok := errors.AsType[dbus.Error](err); ok && remote.Name == unknownPID {
+	if isRemote(err, unknownPID) {
 		return uid, 0, nil
 	}
 
@@ -83,7 +83,7 @@ func (s *session) unitOf(ctx context.Context, pid uint32) (string, error) {
 	// Without FlagNoAutoStart, a bus that has just restarted keeps the request until systemd is back.
 	call := s.conn.Object(systemdName, systemdPath).CallWithContext(ctx, systemdManager+".GetUnitByPID", 0, pid)
 	if err := call.Store(&object); err != nil {
-		if remote, ok := errors.AsType[dbus.Error](err); ok && remote.Name == noUnitForPID {
+		if isRemote(err, noUnitForPID) {
 			return "", nil
 		}
 

@@ -145,7 +145,7 @@ func (c *Client) changeInSync(ctx context.Context, method string, change levels.
 
 // DeleteInSync deletes the in-sync set of a component, so that it no longer restricts which nodes are promoted. It fails like AddInSync.
 func (c *Client) DeleteInSync(ctx context.Context, component string, term levels.Term) error {
-	return c.manager(ctx, "DeleteInSync", []any{component, uint64(term), uint64(0)})
+	return c.request(ctx, "DeleteInSync", component, uint64(term), uint64(0))
 }
 
 // ReportReplicas replaces what this node's service has reported about a component, for status and metrics on all nodes. The master's
@@ -155,5 +155,5 @@ func (c *Client) ReportReplicas(ctx context.Context, component string, reports .
 		return replicaRow{string(r.Node), r.LagBytes, replicaText(r.State), replicaText(r.Obstacle)}
 	})
 
-	return c.manager(ctx, "ReportReplicas", []any{component, rows, uint64(0)})
+	return c.request(ctx, "ReportReplicas", component, rows, uint64(0))
 }

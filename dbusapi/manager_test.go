@@ -137,7 +137,7 @@ func TestEveryMethodReachesTheAgent(t *testing.T) {
 		if name != "" {
 			t.Fatalf("%s gave %s: %s", member, name, text)
 		}
-		if want := server.objects.methods[ManagerInterface+"."+member].out; types() != want {
+		if want := resultTypes(t, member); types() != want {
 			t.Errorf("%s returns types %s, want %s", member, types(), want)
 		}
 
@@ -241,7 +241,7 @@ func TestListsAndStatus(t *testing.T) {
 		if name != "" {
 			t.Fatalf("%s gave %s: %s", member, name, text)
 		}
-		if want := server.objects.methods[ManagerInterface+"."+member].out; types() != want {
+		if want := resultTypes(t, member); types() != want {
 			t.Errorf("%s returns types %s, want %s", member, types(), want)
 		}
 		if got := fmt.Sprint(body[0]); got != want {

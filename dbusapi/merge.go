@@ -28,5 +28,5 @@ func (s *Server) prepareMerge(c *call) (preparedCall, error) {
 // MergeNode makes a node of another cluster join that of the agent's node, or with DryRun checks that it would. It returns when the
 // node has begun to stop its services. The field By of the request is not sent.
 func (c *Client) MergeNode(ctx context.Context, request levels.MergeRequest) error {
-	return c.manager(ctx, "MergeNode", []any{string(request.Node), dryRunFlag(request.DryRun)})
+	return c.request(ctx, "MergeNode", string(request.Node), dryRunFlag(request.DryRun))
 }

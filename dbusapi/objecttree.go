@@ -31,8 +31,12 @@ func newObjectTree(server *Server, manager []method) (*objectTree, error) {
 		}
 		s.texts[name] = text
 	}
-	for _, m := range append(manager, s.standardMethods()...) {
-		s.methods[m.iface+"."+m.name] = &m
+	all := s.standardMethods()
+	all[ManagerInterface] = manager
+	for iface, methods := range all {
+		for _, m := range methods {
+			s.methods[iface+"."+m.name] = &m
+		}
 	}
 
 	return s, nil
@@ -132,17 +136,21 @@ func nextStep(parent, path string) string {
 	return step
 }
 
-// standardMethods returns the methods that every object has.
-func (o *objectTree) standardMethods() []method {
+// standardMethods returns the methods that every object has, by their interfaces.
+func (o *objectTree) standardMethods() map[string][]method {
 	read := permission{audience: everyUser}
 
-	return []method{
-		{peerInterface, "Ping", "", "", read, func(*call) (preparedCall, error) { return immediateCall(nil), nil }},
-		{peerInterface, "GetMachineId", "", "s", read, prepareMachineID},
-		{introspectInterface, "Introspect", "", "s", read, o.prepareIntrospect},
-		{propertiesInterface, "Get", "ss", "v", read, o.prepareGet},
-		{propertiesInterface, "GetAll", "s", "a{sv}", read, o.prepareGetAll},
-		{propertiesInterface, "Set", "ssv", "", read, o.prepareSet}, // it always fails
+	return map[string][]method{
+		peerInterface: {
+			{"Ping", "", read, func(*call) (preparedCall, error) { return immediateCall(nil), nil }},
+			{"GetMachineId", "", read, prepareMachineID},
+		},
+		introspectInterface: {{"Introspect", "", read, o.prepareIntrospect}},
+		propertiesInterface: {
+			{"Get", "ss", read, o.prepareGet},
+			{"GetAll", "s", read, o.prepareGetAll},
+			{"Set", "ssv", read, o.prepareSet}, // it always fails
+		},
 	}
 }
 

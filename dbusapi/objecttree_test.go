@@ -45,21 +45,13 @@ func TestDescriptionTablesAndManPageAgree(t *testing.T) {
 
 				continue
 			}
-			in, out := "", ""
-			for _, a := range m.Args {
-				if a.Direction == "in" {
-					in += a.Type
-				} else {
-					out += a.Type
-				}
-			}
-			if in != row.in || out != row.out {
-				t.Errorf("%s.%s: described (%s) → (%s), table (%s) → (%s)", name, m.Name, in, out, row.in, row.out)
+			if in := typesOf(m.Args, "in"); in != row.in {
+				t.Errorf("%s.%s: described (%s), table (%s)", name, m.Name, in, row.in)
 			}
 			lines = append(lines, memberLine(m.Name, m.Args))
 		}
 		for full, row := range server.objects.methods {
-			if row.iface == name && !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, row.name+"(") }) {
+			if full == name+"."+row.name && !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, row.name+"(") }) {
 				t.Errorf("%s is implemented but not described", full)
 			}
 		}
@@ -109,6 +101,33 @@ func membersOfManual(page string) map[string]bool {
 	return members
 }
 
+func typesOf(arguments []argument, direction string) (types string) {
+	for _, a := range arguments {
+		if a.Direction == direction {
+			types += a.Type
+		}
+	}
+
+	return types
+}
+
+// resultTypes returns the types of the results of a method of the manager, as its description has them.
+func resultTypes(t *testing.T, member string) string {
+	t.Helper()
+	described, err := describe(ManagerInterface)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range described.Methods {
+		if m.Name == member {
+			return typesOf(m.Args, "out")
+		}
+	}
+	t.Fatalf("%s is not described", member)
+
+	return ""
+}
+
 func memberLine(name string, arguments []argument) string {
 	texts := make([]string, len(arguments))
 	for index, a := range arguments {
@@ -125,10 +144,7 @@ func propertyLines[T any](table []property[T]) []string {
 	var zero T
 	lines := make([]string, len(table))
 	for index, row := range table {
-		lines[index] = fmt.Sprintf("%s %s %s", row.name, row.signature, row.emits)
-		if got := dbus.SignatureOf(row.get(&zero)).String(); got != row.signature {
-			lines[index] += " but reads as " + got
-		}
+		lines[index] = fmt.Sprintf("%s %s %s", row.name, dbus.SignatureOf(row.get(&zero)), row.emits)
 	}
 
 	return lines

@@ -3,7 +3,6 @@ package dbusapi
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -44,7 +43,7 @@ func readUnit(ctx context.Context, conn *dbus.Conn, unit string) (unitState, err
 	var state unitState
 	var found map[string]dbus.Variant
 	err := conn.Object(systemdName, unitPath(unit)).CallWithContext(ctx, propertiesInterface+".GetAll", 0, systemdUnit).Store(&found)
-	if remote, ok := errors.AsType[dbus.Error](err); ok && remote.Name == standardErrors+"ServiceUnknown" {
+	if isRemote(err, standardErrors+"ServiceUnknown") {
 		return state, nil
 	}
 	if err != nil {

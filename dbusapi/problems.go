@@ -8,9 +8,6 @@ import (
 	"github.com/cssc-ha/cssc/levels"
 )
 
-// problemsSignature is the D-Bus type of a list of problemRow.
-const problemsSignature = "a(sssssasb)"
-
 // problemRow is a levels.Problem on the bus.
 type problemRow struct {
 	Kind, Severity, Node, Unit, Text string

@@ -71,7 +71,7 @@ func (s *Server) NotifyCanceled(notice machine.NotifyCanceled) {
 	}
 	for _, client := range notice.Clients {
 		current.send(signalMessage(string(client), RootPath, ManagerInterface, "SequenceCanceled",
-			notice.Sequence.String(), int32(notice.LastLevel), map[string]dbus.Variant{}))
+			notice.Sequence.String(), int32(notice.LastLevel), map[string]any{}))
 	}
 }
 
@@ -109,7 +109,7 @@ const electionAway = "away"
 func membershipSignals(before, after *Status) []*dbus.Message {
 	var messages []*dbus.Message
 	add := func(member string, node levels.NodeID) {
-		messages = append(messages, managerSignal(member, string(node), map[string]dbus.Variant{}))
+		messages = append(messages, managerSignal(member, string(node), map[string]any{}))
 	}
 	for index := range after.Nodes {
 		if node := &after.Nodes[index]; node.Alive && aliveNode(before, index, node.Node) == nil {
@@ -162,38 +162,38 @@ func managerSignal(member string, body ...any) *dbus.Message {
 func noticeSignal(notice machine.Action, status *Status) *dbus.Message {
 	switch n := notice.(type) {
 	case machine.ReportMasterReady:
-		return managerSignal("MasterReady", string(n.Node), uint64(n.Term), map[string]dbus.Variant{})
+		return managerSignal("MasterReady", string(n.Node), uint64(n.Term), map[string]any{})
 	case machine.ReportStateChanged:
 		if n.Role == n.OldRole {
 			return nil
 		}
 
 		return managerSignal("RoleChanged", string(status.Node), n.Role.String(), n.OldRole.String(),
-			uint64(status.Term), map[string]dbus.Variant{})
+			uint64(status.Term), map[string]any{})
 	case machine.ReportSequenceStarted:
 		return managerSignal("SequenceStarted", uint64(n.Run), n.Sequence.String(), n.Cause,
-			map[string]dbus.Variant{"term": dbus.MakeVariant(uint64(n.Term))})
+			map[string]any{"term": uint64(n.Term)})
 	case machine.ReportLevelReached:
 		return managerSignal("LevelReached", uint64(n.Run), n.Position.Sequence.String(), int32(n.Position.Level),
-			map[string]dbus.Variant{})
+			map[string]any{})
 	case machine.ReportSequenceFinished:
 		return managerSignal("SequenceFinished", uint64(n.Record.Run), n.Record.Sequence.String(), n.Record.Outcome,
-			map[string]dbus.Variant{
-				"reason": dbus.MakeVariant(printable(n.Record.Reason)),
-				"cause":  dbus.MakeVariant(n.Record.Cause),
-				"role":   dbus.MakeVariant(n.Record.Role.String()),
-				"term":   dbus.MakeVariant(uint64(n.Record.Term)),
+			map[string]any{
+				"reason": printable(n.Record.Reason),
+				"cause":  n.Record.Cause,
+				"role":   n.Record.Role.String(),
+				"term":   uint64(n.Record.Term),
 			})
 	case machine.ReportFailed:
-		info := map[string]dbus.Variant{"kind": dbus.MakeVariant(n.Participant.Kind.String())}
+		info := map[string]any{"kind": n.Participant.Kind.String()}
 		if n.Run == 0 && n.Policy == levels.PolicyInherit {
-			info["after_start"] = dbus.MakeVariant(true)
+			info["after_start"] = true
 		} else {
-			info["policy"] = dbus.MakeVariant(n.Policy.String())
-			info["run"] = dbus.MakeVariant(uint64(n.Run))
+			info["policy"] = n.Policy.String()
+			info["run"] = uint64(n.Run)
 		}
 		if n.Participant.Kind == levels.KindMember {
-			info["target"] = dbus.MakeVariant(n.Participant.Target.String())
+			info["target"] = n.Participant.Target.String()
 		}
 
 		return managerSignal("ComponentFailed", n.Participant.Name, n.Participant.Position.Sequence.String(),
@@ -209,17 +209,17 @@ func noticeSignal(notice machine.Action, status *Status) *dbus.Message {
 
 // operationSignal returns the signal for the start or end of an operation.
 func operationSignal(member string, o *levels.OperationView) *dbus.Message {
-	info := map[string]dbus.Variant{
-		"operation": dbus.MakeVariant(o.Kind.String()),
-		"by":        dbus.MakeVariant(o.By),
-		"mode":      dbus.MakeVariant(o.Mode.String()),
-		"to":        dbus.MakeVariant(string(o.To)),
-		"reason":    dbus.MakeVariant(printable(o.Reason)),
+	info := map[string]any{
+		"operation": o.Kind.String(),
+		"by":        o.By,
+		"mode":      o.Mode.String(),
+		"to":        string(o.To),
+		"reason":    printable(o.Reason),
 	}
 	if member == "OperationNew" {
 		return managerSignal(member, uint64(o.ID), OperationPath(o.ID), string(o.Node), info)
 	}
-	info["error"] = dbus.MakeVariant(printable(o.Error))
+	info["error"] = printable(o.Error)
 
 	return managerSignal(member, uint64(o.ID), OperationPath(o.ID), string(o.Node), o.Result.String(), info)
 }

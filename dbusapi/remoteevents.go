@@ -15,7 +15,7 @@ func remoteEvents(before, after *Status) []*dbus.Message {
 	}
 	var messages []*dbus.Message
 	add := func(member string, body ...any) {
-		messages = append(messages, managerSignal(member, append(body, map[string]dbus.Variant{})...))
+		messages = append(messages, managerSignal(member, append(body, map[string]any{})...))
 	}
 	for index := range after.Nodes {
 		now := &after.Nodes[index]
@@ -54,7 +54,7 @@ func (s *Server) qualifiedSignals(before, after *Status) []*dbus.Message {
 			if is {
 				member = "NodeQualified"
 			}
-			messages = append(messages, managerSignal(member, string(now.Node), map[string]dbus.Variant{}))
+			messages = append(messages, managerSignal(member, string(now.Node), map[string]any{}))
 		}
 	}
 

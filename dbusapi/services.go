@@ -41,5 +41,5 @@ func (s *Server) prepareStartService(c *call) (preparedCall, error) {
 func (c *Client) StartService(ctx context.Context, request levels.ServiceRequest) error {
 	flags := flagIf(request.Restart, flagRestart)
 
-	return c.manager(ctx, "StartService", []any{string(request.Node), request.Unit, flags, reasonOption(request.Reason)})
+	return c.request(ctx, "StartService", string(request.Node), request.Unit, flags, reasonOption(request.Reason))
 }

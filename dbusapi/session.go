@@ -215,10 +215,8 @@ func (s *session) execute(ctx context.Context, p *callerQueue, c *call, prepared
 
 // answer sends the reply to a call if the caller expects one.
 func (s *session) answer(c *call, values []any, err error) {
-	if !c.wantsReply() {
-		return
-	}
 	switch {
+	case !c.wantsReply():
 	case err != nil:
 		s.sendQueue.reply(c.failure(err))
 	case len(values) == 0:
@@ -268,7 +266,7 @@ func callerUnit(ctx context.Context) string {
 		defer cancel()
 		unit, err := ctx.Value(callerKey{}).(caller).session.unitOf(callCtx, id.pid)
 		id.unit = unit
-		id.unitTries = id.unitTries - 1
+		id.unitTries--
 		if err == nil {
 			id.unitTries = 0
 		}

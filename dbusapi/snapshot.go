@@ -54,9 +54,9 @@ func leafObject[T any](iface string, table []property[T], of *T) (object, bool) 
 	}, of != nil
 }
 
-// property describes one property of an interface.
+// property describes one property of an interface. It has the type of the value that get returns.
 type property[T any] struct {
-	name, signature string
+	name string
 	// emits is the value of the EmitsChangedSignal annotation: "true", "const" or "false".
 	emits string
 	get   func(of *T) any
@@ -89,39 +89,39 @@ func changedProperties[T any](table []property[T], before, after *T) map[string]
 
 func managerProperties() []property[Status] {
 	return []property[Status]{
-		{"Node", "s", "true", func(s *Status) any { return string(s.Node) }},
-		{"Cluster", "s", "true", func(s *Status) any { return s.Cluster }},
-		{"Version", "s", "const", func(s *Status) any { return s.Version }},
-		{"State", "s", "true", func(s *Status) any { return s.State.String() }},
-		{"Role", "s", "true", func(s *Status) any { return s.Role.String() }},
-		{"Term", "t", "true", func(s *Status) any { return uint64(s.Term) }},
-		{"Master", "s", "true", func(s *Status) any { return string(s.Master) }},
-		{"Vice", "s", "true", func(s *Status) any { return string(s.Vice) }},
-		{"Qualified", "b", "true", func(s *Status) any { return s.Qualified }},
-		{"Ready", "b", "true", func(s *Status) any { return s.Ready }},
-		{"MasterIsReady", "b", "true", func(s *Status) any { return s.MasterReady }},
-		{"Quorate", "b", "true", func(s *Status) any { return s.Quorate }},
-		{"Headless", "b", "true", func(s *Status) any { return s.Headless }},
-		{"PausedUntilUSec", "t", "true", pausedUntil},
-		{"LeaseRemainingUSec", "t", "false", func(s *Status) any { return s.LeaseRemaining }},
-		{"Sequence", "s", "true", func(s *Status) any {
+		{"Node", "true", func(s *Status) any { return string(s.Node) }},
+		{"Cluster", "true", func(s *Status) any { return s.Cluster }},
+		{"Version", "const", func(s *Status) any { return s.Version }},
+		{"State", "true", func(s *Status) any { return s.State.String() }},
+		{"Role", "true", func(s *Status) any { return s.Role.String() }},
+		{"Term", "true", func(s *Status) any { return uint64(s.Term) }},
+		{"Master", "true", func(s *Status) any { return string(s.Master) }},
+		{"Vice", "true", func(s *Status) any { return string(s.Vice) }},
+		{"Qualified", "true", func(s *Status) any { return s.Qualified }},
+		{"Ready", "true", func(s *Status) any { return s.Ready }},
+		{"MasterIsReady", "true", func(s *Status) any { return s.MasterReady }},
+		{"Quorate", "true", func(s *Status) any { return s.Quorate }},
+		{"Headless", "true", func(s *Status) any { return s.Headless }},
+		{"PausedUntilUSec", "true", pausedUntil},
+		{"LeaseRemainingUSec", "false", func(s *Status) any { return s.LeaseRemaining }},
+		{"Sequence", "true", func(s *Status) any {
 			return ofRun(s, "", func(r *levels.RunView) string { return r.Sequence.String() })
 		}},
-		{"Level", "i", "true", func(s *Status) any { return ofRun(s, 0, func(r *levels.RunView) int32 { return int32(r.Level) }) }},
-		{"Phase", "s", "true", func(s *Status) any { return ofRun(s, "", func(r *levels.RunView) string { return r.Phase.String() }) }},
-		{"Reason", "s", "true", func(s *Status) any { return ofRun(s, "", func(r *levels.RunView) string { return r.Reason }) }},
-		{"Run", "t", "true", func(s *Status) any { return ofRun(s, 0, func(r *levels.RunView) uint64 { return uint64(r.Run) }) }},
-		{"ReachedLevel", "s", "true", func(s *Status) any { return levelText(s.Reached, s.ReachedAny) }},
-		{"LostTargets", "as", "true", func(s *Status) any { return lists.Map(s.LostTargets, levels.Target.String) }},
-		{"Problems", "as", "true", func(s *Status) any { return append([]string{}, s.Problems...) }},
-		{"Diagnosis", problemsSignature, "true", func(s *Status) any { return problemRows(s.Diagnosis) }},
-		{"ConfigHash", "s", "true", func(s *Status) any { return s.ConfigHash }},
-		{"NeedReload", "b", "true", func(s *Status) any { return s.NeedReload }},
-		{"Election", "s", "true", func(s *Status) any { return s.Election }},
-		{"Why", "s", "true", func(s *Status) any { return printable(s.Why) }},
-		{"WhyKind", "s", "true", func(s *Status) any { return string(s.WhyKind) }},
-		{"Voters", "u", "true", func(s *Status) any { return uint32(max(0, s.Voters)) }},
-		{"VotersHeard", "u", "true", func(s *Status) any { return uint32(max(0, s.VotersHeard)) }},
+		{"Level", "true", func(s *Status) any { return ofRun(s, 0, func(r *levels.RunView) int32 { return int32(r.Level) }) }},
+		{"Phase", "true", func(s *Status) any { return ofRun(s, "", func(r *levels.RunView) string { return r.Phase.String() }) }},
+		{"Reason", "true", func(s *Status) any { return ofRun(s, "", func(r *levels.RunView) string { return r.Reason }) }},
+		{"Run", "true", func(s *Status) any { return ofRun(s, 0, func(r *levels.RunView) uint64 { return uint64(r.Run) }) }},
+		{"ReachedLevel", "true", func(s *Status) any { return levelText(s.Reached, s.ReachedAny) }},
+		{"LostTargets", "true", func(s *Status) any { return lists.Map(s.LostTargets, levels.Target.String) }},
+		{"Problems", "true", func(s *Status) any { return append([]string{}, s.Problems...) }},
+		{"Diagnosis", "true", func(s *Status) any { return problemRows(s.Diagnosis) }},
+		{"ConfigHash", "true", func(s *Status) any { return s.ConfigHash }},
+		{"NeedReload", "true", func(s *Status) any { return s.NeedReload }},
+		{"Election", "true", func(s *Status) any { return s.Election }},
+		{"Why", "true", func(s *Status) any { return printable(s.Why) }},
+		{"WhyKind", "true", func(s *Status) any { return string(s.WhyKind) }},
+		{"Voters", "true", func(s *Status) any { return uint32(max(0, s.Voters)) }},
+		{"VotersHeard", "true", func(s *Status) any { return uint32(max(0, s.VotersHeard)) }},
 	}
 }
 
@@ -143,54 +143,54 @@ func levelText(level levels.Level, counts bool) string {
 
 func nodeProperties() []property[levels.NodeView] {
 	return []property[levels.NodeView]{
-		{"Name", "s", "const", func(n *levels.NodeView) any { return string(n.Node) }},
-		{"State", "s", "true", func(n *levels.NodeView) any { return n.State.String() }},
-		{"Role", "s", "true", func(n *levels.NodeView) any { return n.Role.String() }},
-		{"Term", "t", "true", func(n *levels.NodeView) any { return uint64(n.Term) }},
-		{"Eligible", "b", "true", func(n *levels.NodeView) any { return n.Eligible }},
-		{"Qualified", "b", "true", func(n *levels.NodeView) any { return n.Qualified }},
-		{"Self", "b", "const", func(n *levels.NodeView) any { return n.Self }},
-		{"Address", "s", "true", func(n *levels.NodeView) any { return n.Address }},
-		{"Vote", "b", "true", func(n *levels.NodeView) any { return n.Vote }},
-		{"Alive", "b", "true", func(n *levels.NodeView) any { return n.Alive }},
-		{"HeardUSec", "t", "false", func(n *levels.NodeView) any { return micros(n.Heard) }},
-		{"ReachedLevel", "s", "true", func(n *levels.NodeView) any { return levelText(n.Reached, n.ReachedAny) }},
-		{"Version", "s", "true", func(n *levels.NodeView) any { return printable(n.Version) }},
-		{"ConfigHash", "s", "true", func(n *levels.NodeView) any { return printable(n.ConfigHash) }},
-		{"InStep", "b", "true", func(n *levels.NodeView) any { return n.InStep }},
-		{"Differs", "as", "true", func(n *levels.NodeView) any { return append([]string{}, n.Differs...) }},
-		{"Why", "s", "true", func(n *levels.NodeView) any { return printable(n.Why) }},
-		{"WhyKind", "s", "true", func(n *levels.NodeView) any { return printable(string(n.Problem.Kind)) }},
+		{"Name", "const", func(n *levels.NodeView) any { return string(n.Node) }},
+		{"State", "true", func(n *levels.NodeView) any { return n.State.String() }},
+		{"Role", "true", func(n *levels.NodeView) any { return n.Role.String() }},
+		{"Term", "true", func(n *levels.NodeView) any { return uint64(n.Term) }},
+		{"Eligible", "true", func(n *levels.NodeView) any { return n.Eligible }},
+		{"Qualified", "true", func(n *levels.NodeView) any { return n.Qualified }},
+		{"Self", "const", func(n *levels.NodeView) any { return n.Self }},
+		{"Address", "true", func(n *levels.NodeView) any { return n.Address }},
+		{"Vote", "true", func(n *levels.NodeView) any { return n.Vote }},
+		{"Alive", "true", func(n *levels.NodeView) any { return n.Alive }},
+		{"HeardUSec", "false", func(n *levels.NodeView) any { return micros(n.Heard) }},
+		{"ReachedLevel", "true", func(n *levels.NodeView) any { return levelText(n.Reached, n.ReachedAny) }},
+		{"Version", "true", func(n *levels.NodeView) any { return printable(n.Version) }},
+		{"ConfigHash", "true", func(n *levels.NodeView) any { return printable(n.ConfigHash) }},
+		{"InStep", "true", func(n *levels.NodeView) any { return n.InStep }},
+		{"Differs", "true", func(n *levels.NodeView) any { return append([]string{}, n.Differs...) }},
+		{"Why", "true", func(n *levels.NodeView) any { return printable(n.Why) }},
+		{"WhyKind", "true", func(n *levels.NodeView) any { return printable(string(n.Problem.Kind)) }},
 	}
 }
 
 func operationProperties() []property[levels.OperationView] {
 	return []property[levels.OperationView]{
-		{"Id", "t", "const", func(o *levels.OperationView) any { return uint64(o.ID) }},
-		{"Kind", "s", "const", func(o *levels.OperationView) any { return o.Kind.String() }},
-		{"Node", "s", "const", func(o *levels.OperationView) any { return string(o.Node) }},
-		{"Mode", "s", "const", func(o *levels.OperationView) any { return o.Mode.String() }},
-		{"To", "s", "const", func(o *levels.OperationView) any { return string(o.To) }},
-		{"By", "s", "const", func(o *levels.OperationView) any { return o.By }},
-		{"RequestReason", "s", "const", func(o *levels.OperationView) any { return o.Reason }},
-		{"Step", "s", "true", func(o *levels.OperationView) any { return o.Step }},
-		{"Result", "s", "true", func(o *levels.OperationView) any { return o.Result.String() }},
-		{"Error", "s", "true", func(o *levels.OperationView) any { return o.Error }},
-		{"StartedUSec", "t", "const", func(o *levels.OperationView) any { return micros(o.Started) }},
-		{"EndedUSec", "t", "true", func(o *levels.OperationView) any { return micros(o.Ended) }},
+		{"Id", "const", func(o *levels.OperationView) any { return uint64(o.ID) }},
+		{"Kind", "const", func(o *levels.OperationView) any { return o.Kind.String() }},
+		{"Node", "const", func(o *levels.OperationView) any { return string(o.Node) }},
+		{"Mode", "const", func(o *levels.OperationView) any { return o.Mode.String() }},
+		{"To", "const", func(o *levels.OperationView) any { return string(o.To) }},
+		{"By", "const", func(o *levels.OperationView) any { return o.By }},
+		{"RequestReason", "const", func(o *levels.OperationView) any { return o.Reason }},
+		{"Step", "true", func(o *levels.OperationView) any { return o.Step }},
+		{"Result", "true", func(o *levels.OperationView) any { return o.Result.String() }},
+		{"Error", "true", func(o *levels.OperationView) any { return o.Error }},
+		{"StartedUSec", "const", func(o *levels.OperationView) any { return micros(o.Started) }},
+		{"EndedUSec", "true", func(o *levels.OperationView) any { return micros(o.Ended) }},
 	}
 }
 
 func registrationProperties() []property[levels.Registration] {
 	return []property[levels.Registration]{
-		{"Id", "t", "const", func(r *levels.Registration) any { return uint64(r.ID) }},
-		{"Component", "s", "const", func(r *levels.Registration) any { return r.Component }},
-		{"Sequence", "s", "const", func(r *levels.Registration) any { return r.SequenceWord() }},
-		{"Level", "i", "const", func(r *levels.Registration) any { return int32(r.Position.Level) }},
-		{"Client", "s", "const", func(r *levels.Registration) any { return string(r.Client) }},
-		{"Unit", "s", "const", func(r *levels.Registration) any { return r.Unit }},
-		{"TimeoutUSec", "t", "const", func(r *levels.Registration) any { return uint64(r.Timeout.Microseconds()) }},
-		{"OnFailure", "s", "const", func(r *levels.Registration) any { return r.OnFailure.String() }},
+		{"Id", "const", func(r *levels.Registration) any { return uint64(r.ID) }},
+		{"Component", "const", func(r *levels.Registration) any { return r.Component }},
+		{"Sequence", "const", func(r *levels.Registration) any { return r.SequenceWord() }},
+		{"Level", "const", func(r *levels.Registration) any { return int32(r.Position.Level) }},
+		{"Client", "const", func(r *levels.Registration) any { return string(r.Client) }},
+		{"Unit", "const", func(r *levels.Registration) any { return r.Unit }},
+		{"TimeoutUSec", "const", func(r *levels.Registration) any { return uint64(r.Timeout.Microseconds()) }},
+		{"OnFailure", "const", func(r *levels.Registration) any { return r.OnFailure.String() }},
 	}
 }
 

@@ -27,5 +27,5 @@ func (s *Server) prepareReportStandby(component string, c *call) (preparedCall, 
 func (c *Client) ReportStandby(ctx context.Context, component string, report levels.StandbyReport) error {
 	flags := flagIf(report.IsExcluded, flagExcluded)
 
-	return c.manager(ctx, "ReportStandby", []any{component, uint64(max(0, report.CurrentFor.Microseconds())), flags})
+	return c.request(ctx, "ReportStandby", component, uint64(max(0, report.CurrentFor.Microseconds())), flags)
 }

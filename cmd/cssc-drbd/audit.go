@@ -72,7 +72,7 @@ func (s *supervisor) audit(ctx context.Context) (*resource, error) {
 		err = fmt.Errorf("drbdadm rejects its files: %w", err)
 		found.unreadable = err.Error()
 	} else {
-		found = (findings{unsafe: r.findUnsafe(ctx)})
+		found = findings{unsafe: r.findUnsafe(ctx)}
 		if !isOwnAddress(ctx, r.local.Addr()) {
 			found.stale = fmt.Sprintf("this node lacks its address for replication, %s; if that has changed, run on both nodes: cssc-drbd relink %s",
 				r.local.Addr(), s.name)

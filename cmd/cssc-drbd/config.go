@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -48,8 +49,14 @@ func (n diskName) configPath() string {
 func (n diskName) resourcePath() string { return rootDir + "/etc/drbd.d/" + string(n) + ".res" }
 func (n diskName) dropInPath() string   { return rootDir + names.DRBDDropInPrefix + string(n) + ".toml" }
 
+func (n diskName) startUnit(ctx context.Context) error {
+	return execute(ctx, systemctl("start", n.unit()))
+}
+
+func (n diskName) statePath(suffix string) string { return stateDir() + "/" + string(n) + suffix }
+
 // markPath exists from a failure of the disk until it has been compared with the peer's.
-func (n diskName) markPath() string { return stateDir() + "/" + string(n) + ".failed" }
+func (n diskName) markPath() string { return n.statePath(".failed") }
 
 // oldMarkPath is a mark that is being cleared, and still counts.
 func (n diskName) oldMarkPath() string { return n.markPath() + ".old" }
@@ -57,20 +64,20 @@ func (n diskName) oldMarkPath() string { return n.markPath() + ".old" }
 func (n diskName) isMarked() bool { return mayExist(n.markPath()) || mayExist(n.oldMarkPath()) }
 
 // unflushedPath exists from the power cut of a standby until its disk has been compared with the peer's.
-func (n diskName) unflushedPath() string { return stateDir() + "/" + string(n) + ".unflushed" }
+func (n diskName) unflushedPath() string { return n.statePath(".unflushed") }
 
 // unsharedPath exists while this copy may have writes that the peer lacks. It has the count of accepted losses at the time of those writes.
-func (n diskName) unsharedPath() string { return stateDir() + "/" + string(n) + ".unshared" }
+func (n diskName) unsharedPath() string { return n.statePath(".unshared") }
 
 // keepPeerPath exists on a restored master until an operator gives up the peer's copy.
-func (n diskName) keepPeerPath() string { return stateDir() + "/" + string(n) + ".keep-peer" }
+func (n diskName) keepPeerPath() string { return n.statePath(".keep-peer") }
 
 func (n diskName) markShared() error {
 	return errors.Join(atomicfile.Remove(n.unsharedPath()), atomicfile.Remove(n.keepPeerPath()))
 }
 
 // voterPath is the file of an [origin].
-func (n diskName) voterPath() string { return stateDir() + "/" + string(n) + ".voter" }
+func (n diskName) voterPath() string { return n.statePath(".voter") }
 
 func (n diskName) removeMarks() error {
 	return errors.Join(atomicfile.Remove(n.markPath()), atomicfile.Remove(n.oldMarkPath()), atomicfile.Remove(n.unflushedPath()),

@@ -86,10 +86,10 @@ func parseState(text string, minor int) (s state, err error) {
 	disks := map[string]mirror.Disk{
 		"Inconsistent": mirror.Inconsistent, "Outdated": mirror.Outdated, "Consistent": mirror.Consistent, "UpToDate": mirror.UpToDate,
 	}
-	s.IsPrimary = details[1] == "Primary"
-	s.IsPeerPrimary = details[2] == "Primary"
-	s.Disk = disks[details[3]]
-	s.IsFrozen = details[5] == "s"
+	s = state{
+		IsPrimary: details[1] == "Primary", IsPeerPrimary: details[2] == "Primary", Disk: disks[details[3]], IsFrozen: details[5] == "s",
+		isDetaching: details[3] == "Failed", sent: details[6], counters: details[7], percent: details[10],
+	}
 	switch {
 	case connection == "StandAlone":
 	case details[2] == "Unknown": // the kernel knows the peer's role exactly while it is connected
@@ -99,10 +99,7 @@ func parseState(text string, minor int) (s state, err error) {
 		s.PeerDisk = disks[details[4]]
 	}
 	s.isTarget = s.Link == mirror.LinkUp && s.Disk < mirror.UpToDate && s.PeerDisk == mirror.UpToDate
-	s.percent = details[10]
-	s.isDetaching = details[3] == "Failed"
-	s.sent = details[6]
-	s.counters = details[7]
+
 	s.isBusy = details[8] != "0" && s.Disk != mirror.Diskless
 	kibibytes, err := strconv.ParseInt(details[9], 10, 64)
 	s.outOfSync = kibibytes << 10

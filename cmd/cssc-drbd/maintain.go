@@ -51,7 +51,7 @@ func replaceCommand() *cobra.Command {
 				}
 			}
 			err := s.replace(ctx, c, r, &target, size)
-			if err = errors.Join(err, execute(context.WithoutCancel(ctx), systemctl("start", c.Name.unit()))); err != nil {
+			if err = errors.Join(err, c.Name.startUnit(context.WithoutCancel(ctx))); err != nil {
 				return err
 			}
 

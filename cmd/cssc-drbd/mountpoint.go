@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
@@ -42,15 +43,14 @@ func (c *config) checkApart(others []config) error {
 	return nil
 }
 
-func otherDisks(name diskName) (others []config) {
+func otherDisks(name diskName) []config {
 	paths, _ := filepath.Glob(rootDir + names.DRBDConfigDir + "/*.toml") // the pattern is valid
-	for _, path := range paths {
-		if c, err := loadConfig(strings.TrimSuffix(filepath.Base(path), ".toml")); err == nil && c.Name != name {
-			others = append(others, c)
-		}
-	}
 
-	return others
+	return lists.FilterMap(paths, func(path string) (config, bool) {
+		c, err := loadConfig(strings.TrimSuffix(filepath.Base(path), ".toml"))
+
+		return c, err == nil && c.Name != name
+	})
 }
 
 // renewMountPoint replaces the empty directory, by which the kernel drops what other namespaces have mounted on it. No unmount reaches

@@ -36,7 +36,7 @@ func relinkCommand() *cobra.Command {
 				return fmt.Errorf("%s is not an address of this node; see: ip address", l.Local.Addr())
 			}
 			err := relink(ctx, c, r, &l)
-			if err = errors.Join(err, execute(context.WithoutCancel(ctx), systemctl("start", c.Name.unit()))); err == nil {
+			if err = errors.Join(err, c.Name.startUnit(context.WithoutCancel(ctx))); err == nil {
 				s.say("%s replicates from %s to %s at %s, once that node has the same link; see: cssc insync list",
 					c.Name, l.Local, c.Peer, l.Remote)
 			}

@@ -29,16 +29,16 @@ func (s *supervisor) problem(f *mirror.Facts) string {
 	case s.found.Load().unreadable != "" && !f.IsPrimary: // a primary serves on: as a standby it could not take over
 		return s.found.Load().unreadable
 	case f.Disk == mirror.Diskless && (f.IsMarked || f.IsPrimary && f.Term != 0 || s.failure != "" && s.logged == mirror.Attach):
-		return "the disk " + s.resource.device + " has failed; see: cssc-drbd(8), journalctl -u " + s.config.Name.unit()
+		return "the disk " + s.resource.device + " has failed; see: cssc-drbd(8), journalctl -u " + s.name.unit()
 	case f.IsMarked:
 		return "the disk " + s.resource.device + " has failed, and is not yet in sync with " + string(s.config.Peer) + "; see: cssc-drbd(8)"
 	case isStuck && f.Set == mirror.Set{} && f.Disk != mirror.Inconsistent:
 		return advice.NoSetForPrimary
 	case isStuck && !f.Set.HasSelf:
-		return "this node is not in the in-sync set " + s.config.Name.component() + "; see: cssc insync list"
+		return "this node is not in the in-sync set " + s.name.component() + "; see: cssc insync list"
 	case isStuck && f.IsUnflushed && f.Disk == mirror.Consistent:
 		return "this copy may lack the last writes, and waits for " + string(s.config.Peer) + "; to accept their loss: rm " +
-			shell.Quote(s.config.Name.unflushedPath())
+			shell.Quote(s.name.unflushedPath())
 	case isStuck && f.Disk == mirror.Inconsistent:
 		return s.halfCopy()
 	case isStuck && f.IsPeerPrimary:

@@ -33,7 +33,7 @@ func salvageCommand() *cobra.Command {
 			}
 			err = s.salvage(ctx, c, r)
 
-			return errors.Join(err, execute(context.WithoutCancel(ctx), systemctl("start", c.Name.unit())))
+			return errors.Join(err, c.Name.startUnit(context.WithoutCancel(ctx)))
 		}),
 	}
 }

@@ -254,7 +254,7 @@ func (s *supervisor) perform(
 
 		return setOf(members, s.status.Load().Node, s.config.Peer), err
 	case mirror.Add:
-		if err = atomicfile.Remove(s.config.Name.permitPath()); err != nil {
+		if err = atomicfile.Remove(s.name.permitPath()); err != nil {
 			return set, err
 		}
 

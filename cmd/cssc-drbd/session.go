@@ -121,7 +121,7 @@ func (s *session) install(ctx context.Context, c *config) error {
 	if err = s.listMount(ctx, c); err != nil {
 		return err
 	}
-	if err = execute(ctx, systemctl("start", c.Name.unit())); err != nil {
+	if err = c.Name.startUnit(ctx); err != nil {
 		return err
 	}
 	if err = s.await(ctx, c.Name); err != nil || !s.isMaster() {

@@ -18,7 +18,6 @@ import (
 
 	"github.com/cssc-ha/cssc/internal/base/atomicfile"
 	"github.com/cssc-ha/cssc/internal/base/names"
-	"github.com/cssc-ha/cssc/internal/base/secretarg"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
@@ -279,10 +278,7 @@ func joinCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use: "join DEVICE", Short: "Keep the second copy on a device of this node", Args: cobra.ExactArgs(1),
 		RunE: func(command *cobra.Command, args []string) error {
-			if text == "" || text == secretarg.StandardInput {
-				text = replicated.AskToken(command.InOrStdin(), command.ErrOrStderr())
-			}
-			t, err := decodeToken(text)
+			t, err := decodeToken(replicated.GivenToken(command, text))
 			if err != nil {
 				return err
 			}

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 const (
@@ -19,15 +21,14 @@ const (
 func processPath(pid int) string { return rootDir + "/proc/" + strconv.Itoa(pid) }
 
 // processes returns all but this one.
-func processes() (pids []int) {
+func processes() []int {
 	entries, _ := os.ReadDir(rootDir + "/proc") // the kernel refuses the demotion if a user is overlooked
-	for _, entry := range entries {
-		if pid, err := strconv.Atoi(entry.Name()); err == nil && pid != os.Getpid() {
-			pids = append(pids, pid)
-		}
-	}
 
-	return pids
+	return lists.FilterMap(entries, func(entry os.DirEntry) (int, bool) {
+		pid, err := strconv.Atoi(entry.Name())
+
+		return pid, err == nil && pid != os.Getpid()
+	})
 }
 
 // statFile does not wait for the server of a network file system.
@@ -81,11 +82,11 @@ func send(signal unix.Signal, pids ...int) {
 // describeProcesses returns a text like "bash (PID 712), less (PID 730)".
 func describeProcesses(pids []int) string {
 	const shown = 4
-	var list []string
-	for _, pid := range pids[:min(len(pids), shown)] {
+	list := lists.Map(pids[:min(len(pids), shown)], func(pid int) string {
 		name, _ := os.ReadFile(processPath(pid) + "/comm") // it may have exited
-		list = append(list, fmt.Sprintf("%s (PID %d)", strings.TrimSpace(string(name)), pid))
-	}
+
+		return fmt.Sprintf("%s (PID %d)", strings.TrimSpace(string(name)), pid)
+	})
 	if len(pids) > shown {
 		list = append(list, fmt.Sprintf("%d more", len(pids)-shown))
 	}

@@ -124,7 +124,7 @@ func (i *installation) successor(ctx context.Context, where *location, isMoved b
 	if err != nil {
 		return nil, fmt.Errorf("no usable data in %s: %w; after an upgrade, give --pg-version", next.DataDirectory, err)
 	}
-	if isStandby, err := exists(next.path("standby.signal")); isStandby || err != nil {
+	if isStandby, err := next.isStandby(); isStandby || err != nil {
 		return nil, errors.Join(fmt.Errorf("%s holds a standby; restore it without standby.signal", next.DataDirectory), err)
 	}
 	if oid, err := strconv.Atoi(c["Latest checkpoint's NextOID"]); err == nil && oid < firstUserOID {
@@ -165,7 +165,7 @@ func (s *server) adoptOwnData(ctx context.Context, task *replica.Action) error {
 func (i *installation) writeCopyID() (string, error) {
 	id := rand.Text()
 
-	return id, i.owner.do(func() error { return replaceFile(i.path(copyIDName), []byte(id), privateMode, true) })
+	return id, i.writeFile(copyIDName, id)
 }
 
 // orderCopy marks the data as incomplete. They stay on the disk until the copy has succeeded.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"slices"
 	"strings"
 	"time"
 
@@ -65,9 +64,9 @@ func viewOf(status *levels.Status) replica.View {
 		view.Overrides = set.AcceptedLosses
 		view.Voter = set.Voter
 	}
-	if i := slices.IndexFunc(status.Operations, func(o levels.OperationView) bool { return o.Result == levels.ResultRunning }); i >= 0 {
-		view.Successor = string(cmp.Or(status.Operations[i].To, status.Vice))
-		view.IsShutdown = status.Operations[i].Kind == levels.OperationShutdown || status.Operations[i].Kind.OfCluster()
+	if running, ok := lists.Find(status.Operations, func(o levels.OperationView) bool { return o.Result == levels.ResultRunning }); ok {
+		view.Successor = string(cmp.Or(running.To, status.Vice))
+		view.IsShutdown = running.Kind == levels.OperationShutdown || running.Kind.OfCluster()
 	}
 
 	return view

@@ -19,6 +19,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/atomicfile"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // A standby archives nothing, and a new primary only its own files. So before a former primary gives up its log, it copies what it has
@@ -51,7 +52,7 @@ func (i *installation) archiveCommand(ctx context.Context) (string, error) {
 
 // spoolUnarchived does nothing on a standby. fork is where the present history leaves that of the data, or their end.
 func (i *installation) spoolUnarchived(ctx context.Context, fork replica.Position) error {
-	if isStandby, err := exists(i.path("standby.signal")); isStandby || err != nil {
+	if isStandby, err := i.isStandby(); isStandby || err != nil {
 		return err
 	}
 	if command, err := i.archiveCommand(ctx); command == "" || err != nil {
@@ -76,18 +77,15 @@ func (i *installation) spoolUnarchived(ctx context.Context, fork replica.Positio
 
 // countUnarchived returns the number of log files that a former primary has yet to archive. Without a mark for the archiver, the
 // archive is off or complete.
-func (i *installation) countUnarchived(fork replica.Position) (count int) {
-	if isStandby, _ := exists(i.path("standby.signal")); isStandby {
+func (i *installation) countUnarchived(fork replica.Position) int {
+	if isStandby, _ := i.isStandby(); isStandby {
 		return 0
 	}
 	files, _ := listData(i.path("pg_wal")) // data without a log have none to lose
-	for _, file := range files {
-		if mayExist(i.archiveStatus(file.Name()+".ready")) && i.needsArchive(file, fork) {
-			count++
-		}
-	}
 
-	return count
+	return lists.Count(files, func(file fs.DirEntry) bool {
+		return mayExist(i.archiveStatus(file.Name()+".ready")) && i.needsArchive(file, fork)
+	})
 }
 
 func (i *installation) archiveStatus(name string) string {
@@ -258,7 +256,7 @@ func (s *spooler) linkIntoLog(name string) (unlink func(), _ error) {
 	target := filepath.Join(s.spoolDirectory(), name)
 	unlink = func() {
 		if linkTarget(path) == target {
-			_ = s.owner.do(func() error { return os.Remove(path) }) // a checkpoint may have been faster
+			_ = s.owner.remove(path) // a checkpoint may have been faster
 		}
 	}
 	if err := s.owner.do(func() error { return os.Symlink(target, path) }); !errors.Is(err, fs.ErrExist) {
@@ -281,7 +279,7 @@ func (s *spooler) archive(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = s.owner.do(func() error { return os.Remove(s.path(innerLink)) }) }() // the next file replaces it
+	defer func() { _ = s.owner.remove(s.path(innerLink)) }() // the next file replaces it
 	if !strings.Contains(strings.ReplaceAll(text, "%%", ""), "%p") {
 		unlink, err := s.linkIntoLog(name)
 		if err != nil {
@@ -291,9 +289,7 @@ func (s *spooler) archive(ctx context.Context, name string) error {
 	}
 	command := s.owner.command(ctx, "/bin/sh", "-c", strings.NewReplacer("%p", link+"/"+name, "%f", name, "%%", "%").Replace(text))
 	command.Dir = s.DataDirectory
-	command.Stdout = os.Stdout
-	command.Stderr = os.Stderr
-	if err = s.addEnvironment(command); err != nil {
+	if err = s.prepareLikeServer(command); err != nil {
 		return err
 	}
 	// An asynchronous archiver, such as that of pgBackRest, takes only the files with this mark.

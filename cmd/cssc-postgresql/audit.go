@@ -87,7 +87,6 @@ func (a *auditor) repeat() {
 
 func (a *auditor) run(ctx context.Context) {
 	timer := time.NewTimer(auditInterval)
-	defer timer.Stop()
 	for isSoon := false; ; {
 		select {
 		case <-ctx.Done():

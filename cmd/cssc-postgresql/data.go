@@ -124,6 +124,9 @@ func parseLSN(text string) replica.LSN {
 	return replica.LSN(high)<<halfBits | replica.LSN(low)
 }
 
+// isStandby reports whether the data are marked as those of a standby.
+func (i *installation) isStandby() (bool, error) { return exists(i.path("standby.signal")) }
+
 // hasData reports whether the files exist without which no server starts.
 func (i *installation) hasData() (bool, error) {
 	for _, name := range []string{"global/pg_control", "PG_VERSION", "base"} {
@@ -163,7 +166,7 @@ func (i *installation) inspect(ctx context.Context) (replica.Data, error) {
 	if err != nil {
 		return data, err
 	}
-	isStandby, err := exists(i.path("standby.signal"))
+	isStandby, err := i.isStandby()
 	lost, lostErr := i.lostTablespace()
 	switch {
 	case err != nil || lostErr != nil:
@@ -223,7 +226,7 @@ func (i *installation) isOtherCopy(r *record) bool {
 // describeRemains tells what is known of data that are about to be replaced. An unfinished copy holds nothing of its own.
 func (i *installation) describeRemains(ctx context.Context, r *record, data *replica.Data) {
 	c, err := i.control(ctx)
-	isStandby, _ := exists(i.path("standby.signal")) // else they count as a primary's
+	isStandby, _ := i.isStandby() // else they count as a primary's
 	switch {
 	case i.isUnfinishedCopy(r):
 		data.Position.Timeline = r.Timeline
@@ -276,7 +279,7 @@ func linkTarget(path string) string {
 // makeStandby drops the slots of a former primary, which would retain the log forever, and marks the data as a standby's.
 func (i *installation) makeStandby() error {
 	return i.owner.do(func() error {
-		isStandby, err := exists(i.path("standby.signal"))
+		isStandby, err := i.isStandby()
 		if err != nil {
 			return err
 		}

@@ -49,6 +49,14 @@ func (i *installation) addEnvironment(command *exec.Cmd) error {
 	return nil
 }
 
+// prepareLikeServer gives a command the variables of the server, and sends its output to the journal.
+func (i *installation) prepareLikeServer(command *exec.Cmd) error {
+	command.Stdout = os.Stdout
+	command.Stderr = os.Stderr
+
+	return i.addEnvironment(command)
+}
+
 // parseDebianEnvironment reads lines in the syntax of postgresql.conf, and skips all others.
 func parseDebianEnvironment(text string) []string {
 	var variables []string

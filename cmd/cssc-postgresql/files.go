@@ -97,6 +97,11 @@ func replaceFile(path string, content []byte, mode fs.FileMode, isDurable bool) 
 	return atomicfile.Write(path, content, options)
 }
 
+// writeFile replaces a file of the data directory as its owner.
+func (i *installation) writeFile(name, text string) error {
+	return i.owner.do(func() error { return replaceFile(i.path(name), []byte(text), privateMode, true) })
+}
+
 // editFile replaces a file by the result of edit, and reports whether that differs. A missing file stays missing.
 func editFile(path string, edit func(string) string) (bool, error) {
 	path, err := filepath.EvalSymlinks(path)

@@ -155,12 +155,20 @@ func (s *server) connect(ctx context.Context) error {
 	return err
 }
 
+// errorCode returns the SQLSTATE with which the server has answered, or "".
+func errorCode(err error) string {
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return refusal.Code
+	}
+
+	return ""
+}
+
 // isBusy reports whether the server has answered that it is starting or stopping.
 func isBusy(err error) bool {
 	const cannotConnectNow = "57P03"
-	refusal, ok := errors.AsType[*pgconn.PgError](err)
 
-	return ok && refusal.Code == cannotConnectNow
+	return errorCode(err) == cannotConnectNow
 }
 
 // isRefused reports whether the server has answered with any other error.
@@ -172,9 +180,8 @@ func isRefused(err error) bool {
 
 func isLoginRefused(err error) bool {
 	const invalidAuthorization, tooManyConnections = "28", "53300"
-	refusal, ok := errors.AsType[*pgconn.PgError](err)
 
-	return ok && (strings.HasPrefix(refusal.Code, invalidAuthorization) || refusal.Code == tooManyConnections)
+	return strings.HasPrefix(errorCode(err), invalidAuthorization) || errorCode(err) == tooManyConnections
 }
 
 func (s *server) execute(ctx context.Context, statements string) ([][]string, error) {

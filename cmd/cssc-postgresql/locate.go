@@ -66,10 +66,7 @@ func (l *location) locate(ctx context.Context) (*installation, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := &installation{owner: o, log: replicated.NewLogger()}
-	i.Version = l.version
-	i.DataDirectory = l.dataDirectory
-	i.ConfigFile = l.configFile
+	i := &installation{owner: o, log: replicated.NewLogger(), Version: l.version, DataDirectory: l.dataDirectory, ConfigFile: l.configFile}
 	if l.dataDirectory == "" && l.configFile == "" {
 		if err = l.findPackaged(ctx, i); err != nil {
 			return nil, err

@@ -61,7 +61,7 @@ func (i *installation) disownLockFile() (environment []string, err error) {
 // language and with every log destination. The server deletes it at its end, so this keeps it open.
 func (i *installation) awaitEnd(pid int, ended <-chan struct{}) (hasBegunRecovery bool) {
 	for {
-		if file, err := asOwner(&i.owner, func() (*os.File, error) { return openData(i.path(lockFileName)) }); err == nil {
+		if file, err := i.openFile(lockFileName); err == nil {
 			line := func(index int) string {
 				text, _ := io.ReadAll(io.NewSectionReader(file, 0, int64(os.Getpagesize())))
 

@@ -23,9 +23,8 @@ var errLoginLocked = errors.New("the login waits for a lock on a system catalog"
 
 func isLocked(err error) bool {
 	const lockNotAvailable = "55P03"
-	refusal, ok := errors.AsType[*pgconn.PgError](err)
 
-	return ok && refusal.Code == lockNotAvailable || errors.Is(err, errLoginLocked)
+	return errorCode(err) == lockNotAvailable || errors.Is(err, errLoginLocked)
 }
 
 // logIn gives up a login that waits for a lock. Its process keeps a connection slot until the lock ends, so no second one is begun.

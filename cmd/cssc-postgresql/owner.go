@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
 	"os/user"
 	"path/filepath"
@@ -74,6 +75,14 @@ func asOwner[T any](o *owner, work func() (T, error)) (result T, err error) {
 	})
 
 	return result, err
+}
+
+func (o *owner) remove(path string) error {
+	return o.do(func() error { return os.Remove(path) })
+}
+
+func (o *owner) signal(pid int, signal syscall.Signal) error {
+	return o.do(func() error { return syscall.Kill(pid, signal) })
 }
 
 // command returns a program that runs as the owner. The end of ctx kills it with its children.

@@ -44,7 +44,7 @@ func (s *server) awaitRestart(ctx context.Context, commands []int, abandon <-cha
 			err := os.WriteFile(s.cgroup+"/cgroup.procs", []byte(strconv.Itoa(pid)), 0)
 			s.log.InfoContext(ctx, "pg_ctl has started a server; restart it in this unit", "process", pid, "error", err)
 		case !isStarting:
-			_ = s.owner.do(func() error { return syscall.Kill(pid, syscall.SIGINT) }) // it may have ended
+			_ = s.owner.signal(pid, syscall.SIGINT) // it may have ended
 		}
 		select {
 		case <-abandon:

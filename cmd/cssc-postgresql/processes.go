@@ -12,7 +12,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/prometheus/procfs"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
@@ -152,8 +151,8 @@ func (s *server) stop(ctx context.Context, members []string) {
 				s.process.Pid)
 			s.progress.text.Store(&text)
 			s.log.WarnContext(ctx, "the shutdown is slow", "state", text)
-			_, _ = daemon.SdNotify(false, "STATUS="+text)
-			defer func() { _, _ = daemon.SdNotify(false, "STATUS=") }()
+			notify("STATUS=" + text)
+			defer func() { notify("STATUS=") }()
 		}
 	}
 	s.log.WarnContext(ctx, "the server does not stop; it does no work, or was killed", "waited", time.Since(begin).Round(time.Second))
@@ -207,7 +206,7 @@ func (i *installation) terminate(ctx context.Context, postmaster int, rows [][]s
 	for async.Sleep(ctx, consumerTimeout) {
 		for _, row := range rows {
 			if pid, _ := strconv.Atoi(row[0]); pid > 0 && process.Inspect(pid).Parent == postmaster {
-				_ = i.owner.do(func() error { return syscall.Kill(pid, syscall.SIGTERM) }) // it may have ended
+				_ = i.owner.signal(pid, syscall.SIGTERM) // it may have ended
 			}
 		}
 	}

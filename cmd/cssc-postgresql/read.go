@@ -32,9 +32,14 @@ func listData(path string) ([]os.DirEntry, error) {
 	return entries, errors.Join(err, directory.Close())
 }
 
+// openFile opens a file of the data directory as its owner.
+func (i *installation) openFile(name string) (*os.File, error) {
+	return asOwner(&i.owner, func() (*os.File, error) { return openData(i.path(name)) })
+}
+
 // readFile returns a file of the data directory, or nothing.
 func (i *installation) readFile(name string) []byte {
-	file, err := asOwner(&i.owner, func() (*os.File, error) { return openData(i.path(name)) })
+	file, err := i.openFile(name)
 	if err != nil {
 		return nil
 	}

@@ -333,9 +333,8 @@ func noteCleared(places, old []string, keep bool, reason string) (err error) {
 
 // places returns all directories of the data, the data directory last.
 func (i *installation) places(walDirectory string, tablespaces []string) []string {
-	places := slices.Concat(tablespaces, []string{walDirectory}, lists.Map(linksOf(i.DataDirectory), linkTarget))
-	slices.Sort(places)
-	places = slices.DeleteFunc(slices.Compact(places), func(place string) bool {
+	places := lists.Union(tablespaces, []string{walDirectory}, lists.Map(linksOf(i.DataDirectory), linkTarget))
+	places = slices.DeleteFunc(places, func(place string) bool {
 		return place == "" || strings.HasPrefix(place+"/", i.DataDirectory+"/")
 	})
 
@@ -352,14 +351,12 @@ func (i *installation) entriesOf(directory string, isTablespace bool) ([]string,
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	var paths []string
-	for _, entry := range entries {
-		if entry.Name() != "lost+found" && (!isTablespace || strings.HasPrefix(entry.Name(), i.tablespacePrefix())) {
-			paths = append(paths, filepath.Join(directory, entry.Name()))
-		}
-	}
 
-	return paths, err
+	return lists.FilterMap(entries, func(entry fs.DirEntry) (string, bool) {
+		name := entry.Name()
+
+		return filepath.Join(directory, name), name != "lost+found" && (!isTablespace || strings.HasPrefix(name, i.tablespacePrefix()))
+	}), err
 }
 
 // destination is the end of the name of old data, and the reason for which the status names them, if it does.

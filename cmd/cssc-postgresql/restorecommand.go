@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -119,12 +118,10 @@ func (s *server) fetchArchived(ctx context.Context, name string) (content []byte
 	limited, cancel := context.WithTimeout(ctx, archiveTimeout)
 	defer cancel()
 	const target, noRestartPoint = "pg_wal/cssc_fetched", "000000000000000000000000"
-	remove := func() error { return s.owner.do(func() error { return os.Remove(s.path(target)) }) }
+	remove := func() error { return s.owner.remove(s.path(target)) }
 	command := s.owner.command(limited, "/bin/sh", restoreScriptPath, name, target, noRestartPoint, "unlimited")
 	command.Dir = s.DataDirectory
-	command.Stdout = os.Stdout
-	command.Stderr = os.Stderr
-	if err := s.addEnvironment(command); err != nil {
+	if err := s.prepareLikeServer(command); err != nil {
 		return nil, false, err
 	}
 	_ = remove() // an interrupted attempt may have left it

@@ -67,15 +67,14 @@ func (s *server) checkRisks(ctx context.Context) error {
 	commit := row[3]
 	ofRoles := strings.Fields(row[4])
 	pending := row[5]
-	r := risks{checkedAt: time.Now(), waitsForReplay: commit == "remote_apply" || slices.Contains(ofRoles, "remote_apply")}
-	r.archive = replica.Archive{IsOn: row[0] == "t", IsTimed: row[0] == "t" && row[1] == "t"}
 	namesake := row[6]
 	subscription := row[7]
 	unencrypted := row[10]
-	r.slots = row[8]
-	r.receivers = row[9]
-	r.unarchived = strings.TrimSuffix(row[11], ".ready")
-	r.unarchivedSince = s.risks.unarchivedSince
+	r := risks{
+		checkedAt: time.Now(), waitsForReplay: commit == "remote_apply" || slices.Contains(ofRoles, "remote_apply"),
+		archive: replica.Archive{IsOn: row[0] == "t", IsTimed: row[0] == "t" && row[1] == "t"}, slots: row[8], receivers: row[9],
+		unarchived: strings.TrimSuffix(row[11], ".ready"), unarchivedSince: s.risks.unarchivedSince,
+	}
 	if r.unarchived != s.risks.unarchived || s.settings.HoldsArchive {
 		r.unarchivedSince = time.Now()
 	}

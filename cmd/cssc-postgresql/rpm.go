@@ -44,12 +44,9 @@ func listRPMServers(ctx context.Context) []rpmServer {
 func chooseRPMServer(servers []rpmServer, version int) (string, error) {
 	isAsked := func(server rpmServer) bool { return server.version == version }
 	hasAsked := version != 0 && slices.ContainsFunc(servers, isAsked)
-	var directories []string
-	for _, server := range servers {
-		if version == 0 || isAsked(server) || !hasAsked && server.version == 0 {
-			directories = append(directories, server.dataDirectory)
-		}
-	}
+	directories := lists.FilterMap(servers, func(server rpmServer) (string, bool) {
+		return server.dataDirectory, version == 0 || isAsked(server) || !hasAsked && server.version == 0
+	})
 	if len(directories) > 1 {
 		return "", fmt.Errorf("several versions are installed (%s); choose one with --data-directory", strings.Join(directories, ", "))
 	}

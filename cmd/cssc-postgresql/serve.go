@@ -82,7 +82,7 @@ func serve(ctx context.Context, isSpare bool) error {
 	}
 	s.workers.Go(func() { s.agent.Watch(ctx) })
 	s.workers.Go(func() { s.agent.Publish(ctx, s.newestReport, s.changed) })
-	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady)
+	notify(daemon.SdNotifyReady)
 	if failure != nil {
 		installed = s.awaitRepair(ctx, failure)
 	}
@@ -119,15 +119,14 @@ func (s *supervisor) prepare(ctx context.Context) (installed *installation, err 
 // awaitRepair reports the failure and refuses each promote until prepare succeeds. An exit would tell nobody the cause.
 // It returns nil at the end of ctx.
 func (s *supervisor) awaitRepair(ctx context.Context, failure error) *installation {
-	ticker := time.NewTicker(repairInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(repairInterval)
 	for self := ""; ; {
 		s.publish(ctx, newFailureReport(self, failure))
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticker.C:
-			_, _ = daemon.SdNotify(false, daemon.SdNotifyWatchdog)
+		case <-ticks:
+			notify(daemon.SdNotifyWatchdog)
 			installed, err := s.prepare(ctx)
 			failure = err
 			if err == nil {
@@ -158,7 +157,7 @@ func (s *supervisor) supervise(ctx context.Context, installed *installation) {
 	s.workers.Go(func() { s.server.auditor.run(ctx) })
 	s.workers.Go(func() { s.server.comparer.run(ctx) })
 	s.loop(ctx)
-	_, _ = daemon.SdNotify(false, daemon.SdNotifyStopping)
+	notify(daemon.SdNotifyStopping)
 	if s.awaitWorkers() {
 		s.handOver(context.WithoutCancel(ctx))
 		s.server.stopStandby(context.WithoutCancel(ctx))
@@ -169,7 +168,7 @@ func (s *supervisor) supervise(ctx context.Context, installed *installation) {
 func (s *supervisor) handOver(ctx context.Context) {
 	for event := replica.Event(replica.Terminated{}); ; {
 		actions := s.machine.Step(s.now(), event)
-		event = (replica.Tick{})
+		event = replica.Tick{}
 		if len(actions) == 0 {
 			async.Sleep(ctx, s.machine.Wake()-s.now())
 
@@ -185,6 +184,8 @@ func (s *supervisor) handOver(ctx context.Context) {
 		}
 	}
 }
+
+func notify(state string) { _, _ = daemon.SdNotify(false, state) } // without systemd there is no receiver
 
 // now is never 0, which the machine takes for "never".
 func (s *supervisor) now() time.Duration { return time.Since(s.start) + time.Nanosecond }
@@ -271,15 +272,13 @@ type supervisor struct {
 
 func (s *supervisor) loop(ctx context.Context) {
 	timer := time.NewTimer(replica.Never)
-	watchdog := time.NewTicker(watchdogInterval)
-	defer timer.Stop()
-	defer watchdog.Stop()
+	watchdog := time.Tick(watchdogInterval)
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-watchdog.C:
-			_, _ = daemon.SdNotify(false, daemon.SdNotifyWatchdog)
+		case <-watchdog:
+			notify(daemon.SdNotifyWatchdog)
 		case <-timer.C:
 			s.step(ctx, replica.Tick{})
 		case event := <-s.events:

@@ -145,12 +145,10 @@ func (s *server) start(ctx context.Context, task *replica.Action) error {
 		return err
 	}
 	command := s.tool(context.WithoutCancel(ctx), "postgres", append(args, "-D", s.DataDirectory, "-c", "config_file="+settingsPath)...)
-	if err := s.addEnvironment(command); err != nil {
+	if err := s.prepareLikeServer(command); err != nil {
 		return err
 	}
 	command.Env = append(command.Env, stale...)
-	command.Stdout = os.Stdout
-	command.Stderr = os.Stderr
 	if err := command.Start(); err != nil {
 		return err
 	}

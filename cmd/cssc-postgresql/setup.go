@@ -13,13 +13,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/prometheus/procfs"
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/base/secretarg"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -59,10 +57,7 @@ func joinCommand() *cobra.Command {
 	command := &cobra.Command{
 		Use: "join", Short: "Run a standby on this node", Args: cobra.NoArgs,
 		RunE: func(command *cobra.Command, _ []string) error {
-			if text == "" || text == secretarg.StandardInput {
-				text = replicated.AskToken(command.InOrStdin(), command.ErrOrStderr())
-			}
-			t, err := decodeToken(text)
+			t, err := decodeToken(replicated.GivenToken(command, text))
 			if err != nil {
 				return err
 			}
@@ -150,7 +145,7 @@ func (i *installation) complete(ctx context.Context, settings shared) error {
 	if err != nil {
 		return fmt.Errorf("no usable data in %s: %w", i.DataDirectory, err)
 	}
-	if isStandby, err := exists(i.path("standby.signal")); isStandby || err != nil {
+	if isStandby, err := i.isStandby(); isStandby || err != nil {
 		return errors.Join(fmt.Errorf("%s holds a standby; run init on the node of the primary", i.DataDirectory), err)
 	}
 	settings.Version = i.Version
@@ -289,7 +284,6 @@ func (s *setup) reachPrimary(ctx context.Context, i *installation) error {
 	s.say("%s: connecting to the primary on %s", s.status.Node, master)
 	for end := time.Now().Add(admissionTimeout); ; <-time.After(repairInterval) {
 		_, err := i.confirm(ctx, host)
-		refusal, isRefusal := errors.AsType[*pgconn.PgError](err)
 		switch roleErr := s.followMaster(ctx); {
 		case roleErr != nil:
 			return roleErr
@@ -297,7 +291,7 @@ func (s *setup) reachPrimary(ctx context.Context, i *installation) error {
 			return s.reachPrimary(ctx, i)
 		case err == nil:
 			return nil
-		case errors.Is(err, errOtherDatabase), isRefusal && refusal.Code == invalidPassword && time.Now().After(end):
+		case errors.Is(err, errOtherDatabase), errorCode(err) == invalidPassword && time.Now().After(end):
 			return fmt.Errorf("the token is not that of the primary on %s; run there: cssc-postgresql token", master)
 		case ctx.Err() != nil || time.Now().After(end):
 			cause, _, _ := strings.Cut(strings.TrimSpace(strings.ReplaceAll(err.Error(), ":\n\t", ": ")), "\n")
@@ -313,7 +307,7 @@ func (i *installation) keepForeignData(ctx context.Context) error {
 	if hasData, err := i.hasData(); !hasData {
 		return err
 	}
-	isStandby, err := exists(i.path("standby.signal"))
+	isStandby, err := i.isStandby()
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // tablespacePrefix begins the name of this version's directory in a tablespace.
@@ -36,15 +38,12 @@ func (i *installation) lostTablespace() (lost string, err error) {
 }
 
 func tablespaceLinks(dataDirectory string) []string {
-	var links []string
-	entries, _ := listData(filepath.Join(dataDirectory, "pg_tblspc")) // an empty data directory has none
-	for _, entry := range entries {
-		if entry.Type()&os.ModeSymlink != 0 {
-			links = append(links, filepath.Join(dataDirectory, "pg_tblspc", entry.Name()))
-		}
-	}
+	folder := filepath.Join(dataDirectory, "pg_tblspc")
+	entries, _ := listData(folder) // an empty data directory has none
 
-	return links
+	return lists.FilterMap(entries, func(entry os.DirEntry) (string, bool) {
+		return filepath.Join(folder, entry.Name()), entry.Type()&os.ModeSymlink != 0
+	})
 }
 
 // missingTablespace describes a directory that the primary on a node uses, and that this node lacks.

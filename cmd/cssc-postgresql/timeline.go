@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,12 +31,8 @@ func (i *installation) historyOf(timeline uint32) string {
 	return string(i.readFile(historyName(timeline)))
 }
 
-func (i *installation) writeHistory(timeline uint32, text string) error {
-	return i.owner.do(func() error { return replaceFile(i.path(historyName(timeline)), []byte(text), privateMode, true) })
-}
-
 func (i *installation) removeHistory(timeline uint32) error {
-	return i.owner.do(func() error { return os.Remove(i.path(historyName(timeline))) })
+	return i.owner.remove(i.path(historyName(timeline)))
 }
 
 // knownTimelines returns those with a history file in pg_wal, the highest first.
@@ -71,7 +66,7 @@ func (s *server) reserveTimelines(ctx context.Context) error {
 			return err
 		}
 		s.log.InfoContext(ctx, "skip a timeline that the archive has", "timeline", timeline)
-		err = s.writeHistory(timeline, placeholder)
+		err = s.writeFile(historyName(timeline), placeholder)
 	}
 
 	return err
@@ -105,7 +100,7 @@ func (i *installation) takeHistory(own uint32, history replica.History) (wasMisl
 		text := ancestorHistory(history, timeline)
 		if old == "" || old != text && text != placeholder {
 			wasMisled = wasMisled || old != ""
-			err = i.writeHistory(timeline, text)
+			err = i.writeFile(historyName(timeline), text)
 		}
 	}
 
@@ -147,7 +142,7 @@ func (s *server) branchArguments(ctx context.Context) ([]string, error) {
 		r.MustBranch = true
 	})
 	if err == nil {
-		err = s.owner.do(func() error { return replaceFile(s.path(recoverySignal), []byte(branchMark), privateMode, true) })
+		err = s.writeFile(recoverySignal, branchMark)
 	}
 	if err == nil {
 		err = s.reserveTimelines(ctx)

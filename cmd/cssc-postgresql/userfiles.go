@@ -199,7 +199,7 @@ func reloadCommand() *cobra.Command {
 				return nil
 			}
 
-			return i.owner.do(func() error { return syscall.Kill(pid, syscall.SIGHUP) })
+			return i.owner.signal(pid, syscall.SIGHUP)
 		},
 	}
 }

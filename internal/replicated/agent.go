@@ -77,8 +77,7 @@ func (a *Agent) Close() { _ = errors.Join(a.client.Close(), a.writer.Close()) }
 // Watch passes on the status after each signal, and once a second in case one is lost. It also continues a run that the failure of the last
 // process has held.
 func (a *Agent) Watch(ctx context.Context) {
-	ticker := time.NewTicker(refreshInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(refreshInterval)
 	var resolver sync.WaitGroup
 	defer resolver.Wait()
 	resolver.Go(func() { a.resolve(ctx) })
@@ -92,7 +91,7 @@ func (a *Agent) Watch(ctx context.Context) {
 		}
 		select {
 		case <-ctx.Done():
-		case <-ticker.C:
+		case <-ticks:
 		case _, isOpen := <-events:
 			for range len(events) {
 				<-events

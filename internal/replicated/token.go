@@ -36,13 +36,17 @@ const maxTokenInput = 8 << 10
 // tokenEndPattern matches a text whose last line has the checksum of a token.
 var tokenEndPattern = regexp.MustCompile(`\.(\s*\w){8}.*\n$`)
 
-// AskToken reads a token without echo. It returns "" after an error, which is then an invalid token.
-func AskToken(in io.Reader, prompt io.Writer) string {
-	if secretarg.IsTerminal(in) {
-		return secretarg.Ask(prompt)
+// GivenToken returns the value of --token, or reads a token without echo if that is empty or "-". It returns "" after an error, which is
+// then an invalid token.
+func GivenToken(command *cobra.Command, flag string) string {
+	switch in := command.InOrStdin(); {
+	case flag != "" && flag != secretarg.StandardInput:
+		return flag
+	case secretarg.IsTerminal(in):
+		return secretarg.Ask(command.ErrOrStderr())
+	default:
+		return readToken(in)
 	}
-
-	return readToken(in)
 }
 
 // SayJoin prints the line with which another node joins.

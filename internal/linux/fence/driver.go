@@ -9,10 +9,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -38,6 +39,10 @@ func (m Method) Key() string {
 func (m Method) Number() int { return m.Devices[0].Method }
 
 func (m Method) node() levels.NodeID { return m.Devices[0].Node }
+
+func usable(methods []Method) []Method {
+	return lists.Filter(methods, func(m Method) bool { return m.Miswired == "" })
+}
 
 // Driver uses the methods of a node. Its functions must be safe for concurrent use.
 type Driver struct {
@@ -74,19 +79,15 @@ func (d Driver) Off(ctx context.Context, methods []Method) error {
 // On switches on with every method, because a failed attempt may have left any device off. It begins with the last, which
 // usually supplies the power of the earlier ones.
 func (d Driver) On(ctx context.Context, methods []Method) error {
+	methods = usable(methods)
+	if len(methods) == 0 {
+		return errors.New("it has no usable [[fence]] entry")
+	}
 	var failures []string
-	isUsed := false
 	for _, method := range slices.Backward(methods) {
-		if method.Miswired != "" {
-			continue
-		}
-		isUsed = true
 		if _, err := d.switchAll(ctx, method, levels.FenceActionOn, levels.FenceOn); err != nil {
 			failures = append(failures, err.Error())
 		}
-	}
-	if !isUsed {
-		return errors.New("it has no usable [[fence]] entry")
 	}
 
 	return joinFailures(failures)
@@ -95,14 +96,11 @@ func (d Driver) On(ctx context.Context, methods []Method) error {
 // Power asks all methods at once. The node is off if all devices of one method say so, and otherwise on if any device says so.
 // The result is empty if neither is known.
 func (d Driver) Power(ctx context.Context, methods []Method) (state levels.FenceState) {
-	answers := make([][]levels.FenceStep, len(methods))
-	var runs sync.WaitGroup
-	for i, method := range methods {
-		if method.Miswired == "" {
-			runs.Go(func() { answers[i], _ = d.switchAll(ctx, method, levels.FenceActionStatus, levels.FenceOff) })
-		}
-	}
-	runs.Wait()
+	answers := async.MapParallel(usable(methods), len(methods), func(method Method) []levels.FenceStep {
+		steps, _ := d.switchAll(ctx, method, levels.FenceActionStatus, levels.FenceOff)
+
+		return steps
+	})
 	for _, steps := range answers {
 		if len(steps) > 0 && !slices.ContainsFunc(steps, func(step levels.FenceStep) bool { return step.State != levels.FenceOff }) {
 			return levels.FenceOff
@@ -141,22 +139,19 @@ func (d Driver) switchAll(
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	steps := make([]levels.FenceStep, len(method.Devices))
-	var runs sync.WaitGroup
-	for i, device := range method.Devices {
-		runs.Go(func() {
-			start := time.Now()
-			result := d.Run(ctx, Request{Device: device, Action: action})
-			steps[i] = levels.FenceStep{
-				Device: device.Name(), Agent: device.Agent, Action: action, TookUSec: time.Since(start).Microseconds(),
-				State: result.State, Error: result.Error, Effect: result.Effect,
-			}
-			if ctx.Err() == nil {
-				d.Report(steps[i])
-			}
-		})
-	}
-	runs.Wait()
+	steps := async.MapParallel(method.Devices, len(method.Devices), func(device config.Fence) levels.FenceStep {
+		start := time.Now()
+		result := d.Run(ctx, Request{Device: device, Action: action})
+		step := levels.FenceStep{
+			Device: device.Name(), Agent: device.Agent, Action: action, TookUSec: time.Since(start).Microseconds(),
+			State: result.State, Error: result.Error, Effect: result.Effect,
+		}
+		if ctx.Err() == nil {
+			d.Report(step)
+		}
+
+		return step
+	})
 	var failures []string
 	for _, step := range steps {
 		if step.State != want {

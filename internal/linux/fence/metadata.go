@@ -23,12 +23,14 @@ type parameter struct {
 	// Obsoletes is the earlier name of the parameter, which has an entry of its own.
 	Obsoletes string `xml:"obsoletes,attr"`
 	Content   struct {
-		Type    string `xml:"type,attr"`
-		Default string `xml:"default,attr"`
-		Choices []struct {
-			Value string `xml:"value,attr"`
-		} `xml:"option"`
+		Type    string   `xml:"type,attr"`
+		Default string   `xml:"default,attr"`
+		Choices []choice `xml:"option"`
 	} `xml:"content"`
+}
+
+type choice struct {
+	Value string `xml:"value,attr"`
 }
 
 type action struct {

@@ -1,6 +1,7 @@
 package fence
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -77,12 +78,9 @@ func (m metadata) given(options map[string]string, name string) string {
 
 // effective returns the value of an option, or else its default.
 func (m metadata) effective(options map[string]string, name string) string {
-	if value := m.given(options, name); value != "" {
-		return value
-	}
 	p, _ := m.parameter(name)
 
-	return p.Content.Default
+	return cmp.Or(m.given(options, name), p.Content.Default)
 }
 
 // idleTime returns the time for which the agent sleeps in each power-off, and in no other action that cssc could check.

@@ -205,10 +205,7 @@ func (m metadata) mismatch(p parameter, value string) string {
 			return "a whole number"
 		}
 	case "select":
-		var choices []string
-		for _, choice := range p.Content.Choices {
-			choices = append(choices, choice.Value)
-		}
+		choices := lists.Map(p.Content.Choices, func(c choice) string { return c.Value })
 		if len(choices) > 0 && !slices.ContainsFunc(choices, func(choice string) bool { return strings.EqualFold(choice, value) }) {
 			return "one of " + strings.Join(choices, ", ")
 		}

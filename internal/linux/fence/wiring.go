@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
@@ -77,14 +76,7 @@ func (d Driver) Test(ctx context.Context, method Method, bystanders []levels.Nod
 }
 
 func (d Driver) boots(ctx context.Context, nodes []levels.NodeID) []string {
-	boots := make([]string, len(nodes))
-	var calls sync.WaitGroup
-	for i, node := range nodes {
-		calls.Go(func() { boots[i] = d.Boot(ctx, node) })
-	}
-	calls.Wait()
-
-	return boots
+	return async.MapParallel(nodes, len(nodes), func(node levels.NodeID) string { return d.Boot(ctx, node) })
 }
 
 // changed names the nodes that have answered before and now have another boot, or with countsSilence none.

@@ -67,7 +67,7 @@ func (q *inquiry) step(host host, level urgency) (verdict, error) {
 	case err != nil:
 		return undecided, err
 	}
-	q.sent = q.sent + 1
+	q.sent++
 	q.due = host.now() + int64(answerTimeout)
 
 	return undecided, nil
@@ -86,7 +86,7 @@ func (h *holder) requireUnused() (limit time.Duration, err error) {
 			h.claimedSince = h.host.now()
 		}
 	}
-	conflict := &inUseError{fmt.Errorf("it is used by another machine, %s; remove it there, or take another address", h.inquiry.claimant)}
+	conflict := usedBy(h.inquiry.claimant)
 	result, err := h.inquiry.step(h.host, ofInquiry)
 	if err != nil {
 		return startLimit, err

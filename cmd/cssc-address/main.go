@@ -147,7 +147,7 @@ func (c *command) readAddress(args []string) error {
 	switch {
 	case c.stop: // only the name of the unit remains after the address has left the configuration
 		ip, err := netip.ParseAddr(strings.Join(args, " "))
-		c.IP = netip.PrefixFrom(ip, ip.BitLen())
+		c.IP = single(ip)
 		if err != nil {
 			return fmt.Errorf("want one address, like 192.0.2.100, got %q", args)
 		}

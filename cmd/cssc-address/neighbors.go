@@ -186,8 +186,7 @@ func (n *neighbors) leave() {
 
 // probe calls ask twice, and returns the first machine that claims the address.
 func probe(ask func(isFirst bool) error, poll func() (user string)) (string, error) {
-	polls := time.NewTicker(pollInterval)
-	defer polls.Stop()
+	polls := time.Tick(pollInterval)
 	for i := range probes {
 		if err := ask(i == 0); err != nil {
 			return "", err
@@ -199,7 +198,7 @@ func probe(ask func(isFirst bool) error, poll func() (user string)) (string, err
 				return user, nil
 			}
 			if !isOver {
-				<-polls.C
+				<-polls
 			}
 		}
 	}

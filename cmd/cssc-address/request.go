@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/cssc-ha/cssc/internal/base/atomicfile"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
@@ -76,18 +77,18 @@ func (r *unitRequest) addresses() []request {
 
 		return []request{only}
 	}
-	all := make([]request, len(r.Members))
-	for i, m := range r.Members {
-		all[i] = r.request
-		all[i].IP = m.IP
-		all[i].Interface = m.Interface
-		all[i].Label = m.Label
-		all[i].MAC = m.MAC
-		all[i].Link = r.Links[m.IP.Addr()]
-		all[i].HasPrefix = r.Prefixed[m.IP.Addr()]
-	}
 
-	return all
+	return lists.Map(r.Members, func(m addressunit.Member) request {
+		one := r.request
+		one.IP = m.IP
+		one.Interface = m.Interface
+		one.Label = m.Label
+		one.MAC = m.MAC
+		one.Link = r.Links[m.IP.Addr()]
+		one.HasPrefix = r.Prefixed[m.IP.Addr()]
+
+		return one
+	})
 }
 
 func (r *request) member() addressunit.Member {
@@ -239,8 +240,7 @@ func lastHeld(dir, instance string, all []request) []request {
 
 // awaitHolder sends a line to the holder and waits for its answer. It asks again if the holder restarts.
 func awaitHolder(ctx context.Context, dir, line string) (err error) {
-	retries := time.NewTicker(retryInterval)
-	defer retries.Stop()
+	retries := time.Tick(retryInterval)
 	for range holderTimeout / retryInterval {
 		var answer string
 		switch answer, err = askHolder(ctx, dir, line); {
@@ -249,7 +249,7 @@ func awaitHolder(ctx context.Context, dir, line string) (err error) {
 		case answer != "":
 			return refusedError{errors.New(answer)}
 		}
-		<-retries.C
+		<-retries
 	}
 
 	return fmt.Errorf("cssc-address.service does not answer: %w; see: systemctl status cssc-address.service", err)

@@ -9,6 +9,10 @@ import (
 // inUseError says that this node or another machine has the address. --probe exits with a status of its own for it.
 type inUseError struct{ error }
 
+func usedBy(hardware string) error {
+	return &inUseError{fmt.Errorf("it is used by another machine, %s; remove it there, or take another address", hardware)}
+}
+
 // probeUnused returns an *inUseError if a machine has the address, and another error if that cannot be found out. It changes nothing.
 // It outlasts an address that cssc has just stopped renewing.
 func probeUnused(ctx context.Context, host host) error {
@@ -19,7 +23,7 @@ func probeUnused(ctx context.Context, host host) error {
 		case user == "":
 			return err
 		case host.now() >= end || ctx.Err() != nil:
-			return &inUseError{fmt.Errorf("it is used by another machine, %s; remove it there, or take another address", user)}
+			return usedBy(user)
 		}
 		host.wait(host.now() + int64(renewInterval))
 	}

@@ -24,9 +24,6 @@ import (
 // An address with a virtual MAC is on a macvlan, which exists only while it has addresses. It sends nothing but ARP and neighbor
 // discovery for those, so it is silent once they have expired, even on a frozen node.
 
-// savedPrefix, the index of a parent interface and the name of a setting form the file with the setting's former value.
-const savedPrefix = addressunit.RunDir + "/saved-"
-
 var macvlanNames = regexp.MustCompile(`^cssc[0-9a-z]+\.[0-9a-f]{6}$`)
 
 // macvlanName returns a name such as cssc2.000133, with the parent's index and the end of the MAC.
@@ -68,6 +65,11 @@ func macvlanSettings(has6 bool) []sysctl {
 
 func (c sysctl) path(link string) string {
 	return filepath.Join("/proc/sys/net", c.family, "conf", link, c.name)
+}
+
+// savedPath returns the file with the former value of a setting of a parent interface.
+func (c sysctl) savedPath(parent int) string {
+	return fmt.Sprintf("%s/saved-%d-%s", addressunit.RunDir, parent, c.name)
 }
 
 // ensure sets the value if necessary. savePath, unless empty, keeps the value from before the first change.
@@ -123,7 +125,7 @@ func (m *macvlans) ensure(parent *netlink.LinkAttrs, mac net.HardwareAddr, is6 b
 	}
 	for _, setting := range parentSettings() {
 		if err == nil && !is6 {
-			err = setting.ensure(parent.Name, fmt.Sprintf("%s%d-%s", savedPrefix, parent.Index, setting.name))
+			err = setting.ensure(parent.Name, setting.savedPath(parent.Index))
 		}
 	}
 	if err == nil && link.Attrs().Flags&net.FlagUp == 0 {
@@ -196,7 +198,7 @@ func (m *macvlans) sweep() error {
 // restoreSettings leaves a setting alone that somebody else has changed since.
 func restoreSettings(parent net.Interface) {
 	for _, setting := range parentSettings() {
-		path := fmt.Sprintf("%s%d-%s", savedPrefix, parent.Index, setting.name)
+		path := setting.savedPath(parent.Index)
 		old, err := os.ReadFile(path)
 		if err != nil {
 			continue

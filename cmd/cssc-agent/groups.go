@@ -16,7 +16,6 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/atomicfile"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
-	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
 	"github.com/cssc-ha/cssc/levels"
 	levelsmachine "github.com/cssc-ha/cssc/levels/machine"
@@ -55,7 +54,7 @@ func (g groupPorts) Run(ctx context.Context, group string, create func(agent.Opt
 	}
 	options.Journal = handler
 	options.Ports.Bus = &busAdapter{n.server, g.cluster.endpointServer}
-	options.Ports.System = port.System(groupSystem{n.system})
+	options.Ports.System = groupSystem{n.system}
 	options.Ports.Notify = groupNotifier{g.options.Ports.Notify, nil}
 	if limit := g.options.WatchdogInterval; limit > 0 {
 		overdue := time.AfterFunc(limit, func() { g.cluster.machine.hung.Store(group, true) })

@@ -12,6 +12,7 @@ import (
 	"github.com/coreos/go-systemd/v22/journal"
 
 	"github.com/cssc-ha/cssc/agent"
+	"github.com/cssc-ha/cssc/internal/base/async"
 )
 
 const (
@@ -46,14 +47,11 @@ type journalQueue struct {
 
 // put never blocks. If the queue is full, it drops the message and counts it.
 func (q *journalQueue) put(priority int, message string, fields map[string]string) error {
-	select {
-	case q.entries <- entry{priority: priority, message: message, fields: fields}:
+	if async.Offer(q.entries, entry{priority: priority, message: message, fields: fields}) {
 		return nil
-	default:
-		q.dropped.Add(1)
-
-		return fmt.Errorf("the journal is not accepting messages, %d were dropped", q.dropped.Load())
 	}
+
+	return fmt.Errorf("the journal is not accepting messages, %d were dropped", q.dropped.Add(1))
 }
 
 // run sends messages until ctx ends. ctx must end after the last flush.
@@ -84,15 +82,14 @@ func send(priority int, message string, fields map[string]string) error {
 // flush waits until all queued messages are sent, but at most flushTimeout.
 func (q *journalQueue) flush() {
 	done := make(chan struct{})
-	limit := time.NewTimer(flushTimeout)
-	defer limit.Stop()
+	limit := time.After(flushTimeout)
 	select {
 	case q.entries <- entry{done: done}:
-	case <-limit.C:
+	case <-limit:
 		return
 	}
 	select {
 	case <-done:
-	case <-limit.C:
+	case <-limit:
 	}
 }

@@ -70,14 +70,12 @@ type alertRunner struct {
 func (r alertRunner) Run(ctx context.Context, action alert.Action, environment []string) error {
 	found, _ := r.machine.alerts.LoadOrStore(action.Service(), make(chan struct{}, 1))
 	turn := found.(chan struct{})
-	select {
-	case turn <- struct{}{}:
-		defer func() { <-turn }()
-
-		return r.AlertRunner.Run(ctx, action, environment)
-	case <-ctx.Done():
+	if !async.Send(ctx.Done(), turn, struct{}{}) {
 		return context.Cause(ctx)
 	}
+	defer func() { <-turn }()
+
+	return r.AlertRunner.Run(ctx, action, environment)
 }
 
 // driver is that of one group.

@@ -2,14 +2,12 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"io"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/linux/needs"
 	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
 	"github.com/cssc-ha/cssc/units"
@@ -38,7 +36,7 @@ func (f configFiles) MissingNames(ctx context.Context, c config.Config) ([]needs
 	defer cancel()
 
 	return askProgram[[]needs.Missing](ctx, f.system, [2]string{"cssc-agent", "names"}, c, units.Transient{
-		Unit: names.ValidatePrefix + rand.Text()[:8] + ".service", Description: "Check of names for cssc apply", Timeout: namesTimeout,
+		Unit: validationUnit(), Description: "Check of names for cssc apply", Timeout: namesTimeout,
 		RunDir: f.runDir,
 	})
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -25,7 +24,7 @@ func (f configFiles) StopRisks(ctx context.Context, c *config.Config) []serviceu
 	ctx, cancel := context.WithTimeout(ctx, agentsTimeout)
 	defer cancel()
 	seen, err := askProgram[[]serviceunit.StopRisk](ctx, f.system, [2]string{names.ResourceProgram, "disks"}, work, units.Transient{
-		Unit: names.ValidatePrefix + rand.Text()[:8] + ".service", Description: "Check for shared disks",
+		Unit: validationUnit(), Description: "Check for shared disks",
 		Timeout: agentsTimeout, RunDir: f.runDir,
 	})
 	if err != nil {

@@ -35,13 +35,15 @@ func validationTime(ctx context.Context, changed int) time.Duration {
 
 // ValidateResources runs "cssc-resource validate" as a service, since agents need what the sandbox of this process hides.
 func (f configFiles) ValidateResources(ctx context.Context, c config.Config, changed []string) ([]config.Problem, error) {
-	unit := names.ValidatePrefix + rand.Text()[:8] + ".service"
 	limit := validationTime(ctx, len(changed))
 	request := resource.Validation{Config: c, Changed: changed, Timeout: limit}
 	return askProgram[[]config.Problem](ctx, f.system, [2]string{names.ResourceProgram, "validate"}, request, units.Transient{
-		Unit: unit, Description: "Resource check for cssc apply", Timeout: limit + 2*agentsTimeout, RunDir: f.runDir,
+		Unit: validationUnit(), Description: "Resource check for cssc apply", Timeout: limit + 2*agentsTimeout, RunDir: f.runDir,
 	})
 }
+
+// validationUnit returns a new name for the service of a check.
+func validationUnit() string { return names.ValidatePrefix + rand.Text()[:8] + ".service" }
 
 // askProgram runs a command of a program of cssc as the service, sends it the request, and returns its answer. Both are JSON.
 func askProgram[T any](ctx context.Context, system *units.System, command [2]string, request any, service units.Transient) (T, error) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/base/atomicfile"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/portwatch"
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/levels"
@@ -155,13 +156,11 @@ func (w *portWatch) hear(p portPacket) {
 func (w *portWatch) recall() {
 	text, _ := os.ReadFile(w.memory) // it is missing at first
 	w.saved = string(text)
-	var machines []netip.Addr
-	for word := range strings.FieldsSeq(w.saved) {
-		if ip, err := netip.ParseAddr(word); err == nil && ip.Is6() == w.check.Network.Addr().Is6() && !slices.Contains(w.check.Ignored, ip) {
-			machines = append(machines, ip)
-		}
-	}
-	w.machine.Recall(machines)
+	w.machine.Recall(lists.FilterMap(strings.Fields(w.saved), func(word string) (netip.Addr, bool) {
+		ip, err := netip.ParseAddr(word)
+
+		return ip, err == nil && ip.Is6() == w.check.Network.Addr().Is6() && !slices.Contains(w.check.Ignored, ip)
+	}))
 }
 
 // save ignores errors, because the machines can be learned again. A disk that hangs must not stop the check.

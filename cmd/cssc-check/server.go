@@ -46,7 +46,7 @@ func serve(ctx context.Context, listener net.Listener, h *host) {
 	for clients := 0; ; {
 		select {
 		case conn := <-accepted:
-			clients = clients + 1
+			clients++
 			unused = nil
 			tasks.Go(func() {
 				serveClient(ctx, conn, h)

@@ -38,8 +38,7 @@ type watchFunc func(context.Context, checkwire.Order, func(checkwire.Result))
 
 // run reports the results for an order until ctx ends. Each new order starts the watch again, with the addresses of all.
 func (p *sharedPorts) run(ctx context.Context, order checkwire.Order, report func(checkwire.Result), watch watchFunc) {
-	surveys := time.NewTicker(maxSurveyDelay)
-	defer surveys.Stop()
+	surveys := time.Tick(maxSurveyDelay)
 	user := &portUser{cmp.Or(portOf(&order.Check), order.Check.Name), order, report}
 	p.join(context.WithoutCancel(ctx), user, watch)()
 	for {
@@ -48,7 +47,7 @@ func (p *sharedPorts) run(ctx context.Context, order checkwire.Order, report fun
 			p.leave(user)()
 
 			return
-		case <-surveys.C:
+		case <-surveys:
 			if port := portOf(&order.Check); port != "" && port != user.port {
 				p.leave(user)()
 				user.port = port

@@ -27,8 +27,7 @@ const (
 // endLeftovers ends the other processes of the resource's unit. systemd cannot give them a grace period: its only timeout
 // would also end a stop that has not succeeded yet. It does wait for those that survive.
 func (c *control) endLeftovers() {
-	poll := time.NewTicker(pollInterval)
-	defer poll.Stop()
+	polls := time.Tick(pollInterval)
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
 		for _, pid := range c.otherProcesses() {
 			if sig == syscall.SIGKILL {
@@ -37,7 +36,7 @@ func (c *control) endLeftovers() {
 			_ = syscall.Kill(pid, sig) // it may have exited
 		}
 		for end := time.Now().Add(leftoverTimeout); len(c.otherProcesses()) > 0 && time.Now().Before(end); {
-			<-poll.C
+			<-polls
 		}
 	}
 }

@@ -75,8 +75,7 @@ func (c *control) lock(ctx context.Context) (unlock func(), err error) {
 	if err != nil {
 		return nil, fmt.Errorf("lock the resource: %w", err)
 	}
-	poll := time.NewTicker(pollInterval)
-	defer poll.Stop()
+	polls := time.Tick(pollInterval)
 	for {
 		err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 		if err == nil {
@@ -87,7 +86,7 @@ func (c *control) lock(ctx context.Context) (unlock func(), err error) {
 
 			return nil, fmt.Errorf("lock the resource: %w", err)
 		}
-		<-poll.C
+		<-polls
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/internal/witness/link"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -80,8 +81,8 @@ func (g *group) step(apply func(now election.Instant) *witness.Output) {
 	now := g.now()
 	out := apply(now)
 	for i := range out.Frames {
-		if to := g.connections[out.Frames[i].To]; to != nil && len(to.queue) < maxQueued {
-			to.queue <- new(out.Frames[i].Frame)
+		if to := g.connections[out.Frames[i].To]; to != nil {
+			async.Offer(to.queue, new(out.Frames[i].Frame))
 		}
 	}
 	if saved := out.Save; saved != nil {

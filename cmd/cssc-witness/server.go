@@ -162,11 +162,10 @@ func (w *server) find(ctx context.Context, id string) *cluster {
 
 // watchDir closes the clusters that were removed, and all of them when ctx ends.
 func (w *server) watchDir(ctx context.Context) {
-	ticker := time.NewTicker(scanInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(scanInterval)
 	for isOver := false; !isOver; {
 		select {
-		case <-ticker.C:
+		case <-ticks:
 		case <-ctx.Done():
 			isOver = true
 		}

@@ -83,10 +83,10 @@ func (v *Voter) SaveEnded(now election.Instant, result Disk) *Output {
 	v.begin(now)
 	var event election.Event = election.PersistFailed{}
 	if result == DiskWorks {
-		event = (election.Persisted{})
+		event = election.Persisted{}
 		if v.saving != 0 {
 			v.savedVoter = v.saving
-			v.saves = v.saves + 1
+			v.saves++
 		}
 		if v.now >= v.slowAt() {
 			result = DiskSlow

@@ -1,9 +1,9 @@
 package witness
 
 import (
-	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -229,9 +229,8 @@ func (v *Voter) perform(result election.Result) {
 	for _, action := range result.Actions {
 		switch action := action.(type) {
 		case election.Send:
-			at := slices.IndexFunc(v.sessions, func(s *session) bool { return s.isRoute && s.hello.Node == action.Message.To })
-			if at >= 0 {
-				v.deliver(v.sessions[at], Frame{Kind: KindMessage, Message: action.Message, Proofs: v.proofs})
+			if to, ok := lists.Find(v.sessions, func(s *session) bool { return s.isRoute && s.hello.Node == action.Message.To }); ok {
+				v.deliver(to, Frame{Kind: KindMessage, Message: action.Message, Proofs: v.proofs})
 			}
 		case election.Log:
 			v.out.Notes = append(v.out.Notes, action.Text)

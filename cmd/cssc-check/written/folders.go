@@ -93,9 +93,8 @@ func (w *Watch) addNames(folder string, names []string, isChanged bool, isWritte
 // isWritten leaves out what the service cannot have written, such as a program that root has deployed.
 func (w *Watch) isWritten(info fs.FileInfo) bool {
 	const othersWrite = 0o022
-	stat, _ := info.Sys().(*syscall.Stat_t)
 
-	return slices.Contains(w.users, stat.Uid) || slices.Contains(w.users, 0) || info.Mode()&othersWrite != 0
+	return slices.Contains(w.users, owner(info)) || slices.Contains(w.users, 0) || info.Mode()&othersWrite != 0
 }
 
 // hasNewContent leaves out an old file that has only got another owner or mode. The time of its creation shows a new file whose time of

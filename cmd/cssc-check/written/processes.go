@@ -51,12 +51,8 @@ func writtenBytes(dir string) string {
 func (w *Watch) visitProcess(dir string, isNew bool) (cost int) {
 	status, _ := os.ReadFile(dir + "/status")
 	users := idsIn(string(status), "Uid")
-	for _, id := range users {
-		w.users = lists.AppendNew(w.users, id)
-	}
-	for _, id := range idsIn(string(status), "Gid") {
-		w.groups = lists.AppendNew(w.groups, id)
-	}
+	w.users = lists.AppendNew(w.users, users...)
+	w.groups = lists.AppendNew(w.groups, idsIn(string(status), "Gid")...)
 	if slices.Contains(users, 0) || isNew && isSetUID(dir+"/exe") {
 		w.guests.addParent(dir)
 	}
@@ -144,9 +140,9 @@ func isSameFile(first, second string) bool {
 	if err != nil {
 		return false
 	}
-	b, err := os.Stat(second)
+	b, _ := os.Stat(second) // SameFile is false for nil
 
-	return err == nil && os.SameFile(a, b)
+	return os.SameFile(a, b)
 }
 
 // lineOf returns the value of a key in a file of /proc/PID. The key must not be the first one.

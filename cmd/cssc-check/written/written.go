@@ -230,11 +230,7 @@ func (w *Watch) readSettings(ctx context.Context) error {
 	w.readAt = time.Now()
 	w.visited = nil
 	w.findGroup()
-	for _, name := range unit.Users {
-		if id, isKnown := userID(name); isKnown { // the processes show a user that /etc/passwd lacks
-			w.users = lists.AppendNew(w.users, id)
-		}
-	}
+	w.users = lists.AppendNew(w.users, lists.FilterMap(unit.Users, userID)...) // the processes show a user that /etc/passwd lacks
 	for _, folder := range unit.Folders {
 		w.addFolder(folder)
 	}
@@ -307,7 +303,7 @@ func (w *Watch) resolve(path string) string {
 			break
 		}
 		if target, err := os.Readlink(resolved); err == nil {
-			links = links + 1
+			links++
 			resolved = parent
 			rest = append(strings.Split(target, "/"), rest...)
 			if filepath.IsAbs(target) {

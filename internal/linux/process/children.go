@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // Children returns the IDs of the children of this process.
@@ -15,14 +17,19 @@ func Children() (pids []int) {
 	files, _ := filepath.Glob("/proc/self/task/*/children")
 	for _, file := range files {
 		text, _ := os.ReadFile(file) // the thread may have ended
-		for word := range strings.FieldsSeq(string(text)) {
-			if pid, err := strconv.Atoi(word); err == nil {
-				pids = append(pids, pid)
-			}
-		}
+		pids = append(pids, parseIDs(text)...)
 	}
 
 	return pids
+}
+
+// parseIDs reads a list of processes that the kernel has written.
+func parseIDs(text []byte) []int {
+	return lists.FilterMap(strings.Fields(string(text)), func(word string) (int, bool) {
+		pid, err := strconv.Atoi(word)
+
+		return pid, err == nil
+	})
 }
 
 // KillChildren kills and reaps the children of this process, and those that it inherits from them as a subreaper. The timeout is for

@@ -45,7 +45,7 @@ func (s *State) addThread(stat, wait string) {
 		return value
 	}
 	s.Parent = number(parent)
-	s.Ticks = s.Ticks + number(userTime) + number(systemTime)
+	s.Ticks += number(userTime) + number(systemTime)
 	s.Computes = s.Computes || fields[state] == "R"
 	s.WaitsForDisk = s.WaitsForDisk || fields[state] == "D" || wait == "request_wait_answer"
 	s.IsStopped = s.IsStopped || fields[state] == "T"

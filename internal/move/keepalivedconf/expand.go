@@ -157,8 +157,8 @@ func (e *expander) define(name, before, text string) {
 func (e *expander) condition(at Place, text string, depth int) error {
 	end := strings.IndexAny(text, " \t")
 	id, isNegated := strings.CutPrefix(text[1:end], "^")
-	if !slices.Contains(e.IDs, id) && len(e.IDs) <= MaxNodes {
-		e.IDs = append(e.IDs, id)
+	if len(e.IDs) <= MaxNodes {
+		e.IDs = lists.AppendNew(e.IDs, id)
 	}
 	if (id == e.id) == isNegated {
 		return nil

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/textfile"
 )
 
@@ -131,8 +132,8 @@ func (f *Files) matches(pattern string) (paths []string, _ error) {
 		}
 		for _, path := range found {
 			isHidden := strings.HasPrefix(filepath.Base(path), ".") && !strings.HasPrefix(filepath.Base(next), ".")
-			if f.isRegular(path) && !isHidden && !slices.Contains(paths, path) {
-				paths = append(paths, path)
+			if f.isRegular(path) && !isHidden {
+				paths = lists.AppendNew(paths, path)
 			}
 		}
 	}

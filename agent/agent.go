@@ -8,18 +8,22 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/features/alerts"
+	"github.com/cssc-ha/cssc/agent/internal/features/fencing"
+	"github.com/cssc-ha/cssc/agent/internal/features/migrating"
+	"github.com/cssc-ha/cssc/agent/internal/features/programs"
 	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/publish"
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/internal/port"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/internal/witness"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // Notifier sends a service state to systemd, such as "READY=1". It does not block.
-type Notifier interface {
-	Notify(state string) error
-}
+type Notifier = publish.Notifier
 
 // Ports are the interfaces of the agent to its surroundings.
 type Ports struct {
@@ -50,8 +54,8 @@ type Ports struct {
 	// RunsHook tells cssc drill whether the command of a hook runs. It can be nil.
 	RunsHook func() bool
 	// OldTools can be nil. Then no migration is possible. Migration keeps its record.
-	OldTools  oldTools
-	Migration migrationStore
+	OldTools  migrating.Units
+	Migration migrating.Store
 	// MarkRetired keeps the old tool from starting, and MarkMoving lets the addresses wait for its stop. Either can be nil.
 	MarkRetired, MarkMoving func(isSet bool) error
 	// OldFiles returns the configuration of keepalived for cssc import. An empty path is the default. It can be nil.
@@ -63,17 +67,17 @@ type Ports struct {
 	// Loopback returns the node's own addresses on lo. It can be nil.
 	Loopback func() ([]netip.Addr, error)
 	// OldProcesses can be nil. Then no migration notices an old tool in a container.
-	OldProcesses oldProcesses
+	OldProcesses migrating.Processes
 	// Alerts can be nil. Then no alert runs.
-	Alerts alertRunner
+	Alerts alerts.Runner
 	// Programs can be nil. Then no outdated program is reported.
-	Programs programWatch
+	Programs programs.Port
 	// Fence can be nil. Then every fence device fails.
-	Fence fenceRunner
+	Fence fencing.Runner
 	// Watchdog can be nil. Then no hardware watchdog is armed.
-	Watchdog watchdogPort
+	Watchdog fencing.Watchdog
 	// Addresses can be nil. Then no node takes over by a probe.
-	Addresses addressProber
+	Addresses addressunit.Prober
 	// Witness can be nil. Then a [[witness]] never answers.
 	Witness witness.Link
 	// Groups can be nil. Then no [[group]] runs.
@@ -150,9 +154,6 @@ func (a *Agent) Run(ctx context.Context) error {
 
 	return a.groups.run(ctx)
 }
-
-// Endless is the remaining time of a lease that does not end.
-const Endless = election.Endless
 
 // CheckLease reports whether this node has the lease of a term, and for how long without a renewal. It does not wait for
 // the loop. Callers must check again before each action that only a master may perform.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
+	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
 // leaseHolders returns the nodes whose CheckLease reports a lease.
@@ -90,7 +91,7 @@ func TestLeaseOfSingleNodeIsEndless(t *testing.T) {
 		r := w.startAgent()
 		defer r.end()
 		status := w.waitUp()
-		if remains, held := r.agent.CheckLease(status.Term); !held || remains != Endless {
+		if remains, held := r.agent.CheckLease(status.Term); !held || remains != election.Endless {
 			t.Errorf("mandate %v for %v, want one without an end", held, remains)
 		}
 	})

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/features/fencing"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/port"
@@ -97,8 +98,8 @@ type testEnv struct {
 	lease   LeaseRecord
 
 	endpoints  Endpoints
-	watchdog   watchdogPort
-	fence      fenceRunner
+	watchdog   fencing.Watchdog
+	fence      fencing.Runner
 	fenceRight LeaseRecord
 	witness    witness.Link
 	// dialChecker is nil in tests without checks.

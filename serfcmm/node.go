@@ -370,10 +370,6 @@ func (n *Node) GossipStates() []levels.GossipState {
 	return all
 }
 
-// Problems returns the current problems as sorted texts for operators. A single event stays in the list for
-// a minute.
-func (n *Node) Problems() []string { return levels.ProblemTexts(n.problems.list()) }
-
 // TypedProblems returns Problems with their kinds.
 func (n *Node) TypedProblems() []levels.Problem { return n.problems.list() }
 

@@ -107,8 +107,6 @@ func typedProblem(key, text string) levels.Problem {
 		return levels.NewProblem(levels.ProblemAddressUnresolved, text)
 	case "key":
 		return levels.NewProblem(levels.ProblemKeysDiffer, text, advice.ListKeys)
-	case "rotation":
-		return levels.NewProblem(levels.ProblemKeysIncomplete, text, advice.ListKeys)
 	case "unlisted", "refused", "impostor":
 		return levels.NewProblem(levels.ProblemPeerRejected, text)
 	case "malformed", "unsent":

@@ -147,7 +147,7 @@ func (r *reader) address(t *table) {
 	}
 	t.choice("role", []string{levels.RoleMaster.String(), levels.RoleVice.String()}, &role)
 	entry.Target = levels.PlainTarget(role)
-	t.level("level", func(level levels.Level) { entry.Target = levels.Target{Group: role, Level: level} })
+	t.level(func(level levels.Level) { entry.Target = levels.Target{Group: role, Level: level} })
 	t.flag("fallback", &entry.Fallback)
 	if entry.Fallback && role != levels.RoleVice.String() {
 		t.problem("fallback", `only an address of the vice can fall back to the master; add role = "vice", or remove this key`)
@@ -229,7 +229,8 @@ func (t *table) mac(into *string) {
 }
 
 // level reads the number of a level, or "last".
-func (t *table) level(key string, set func(levels.Level)) {
+func (t *table) level(set func(levels.Level)) {
+	const key = "level"
 	value, present := t.lookup(key)
 	if !present {
 		return

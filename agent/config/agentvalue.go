@@ -54,5 +54,3 @@ func numberText(literal string) string {
 
 	return strings.Replace(text, "0o", "0", 1)
 }
-
-func (t *table) warn(key, text string) { t.reader.warnAt(t.position(key), "%s", text) }

@@ -178,7 +178,7 @@ func readFenceOptions(t *table, entry *Fence) {
 		case isPasswordName(name) || name == "community" || name == "hexadecimal_kg":
 			t.problem(name, secret)
 		case isSecretName(name): // a stored file may have these spellings
-			t.warn(name, secret)
+			t.reader.warnAt(t.position(name), "%s", secret)
 		}
 	}
 }

@@ -104,7 +104,7 @@ func (r *reader) resource(t *table) {
 	if entry.Target.Group == RoleAll {
 		entry.Target.Group = levels.Init.String()
 	}
-	t.level("level", func(level levels.Level) { entry.Target.Level = level })
+	t.level(func(level levels.Level) { entry.Target.Level = level })
 	t.agentTable("parameters", `{ device = "/dev/sdb" }`, func(t *table) { r.parameters(t, &entry) })
 	t.flag("exclusive_disk", &entry.ExclusiveDisk)
 	t.choice("data", DataKinds(), &entry.Data)

@@ -235,7 +235,7 @@ func (r *reader) service(t *table) {
 func (t *table) serviceTarget() levels.Target {
 	target := levels.RoleTarget(levels.RoleMaster, levels.Last)
 	t.choice("role", ServiceRoles(), &target.Group)
-	t.level("level", func(level levels.Level) { target.Level = level })
+	t.level(func(level levels.Level) { target.Level = level })
 	switch target.Group {
 	case RoleAll:
 		target.Group = levels.Init.String()

@@ -214,14 +214,3 @@ func (r *voteRecord) state(data string) election.State {
 
 	return state
 }
-
-// PeekClusterState returns the Data of this node's copy of the cluster state. It changes no file, so another process than the agent
-// may call it.
-func (s *Store) PeekClusterState() (election.Value, error) {
-	s.vote.mu.Lock()
-	defer s.vote.mu.Unlock()
-	content, err := s.vote.read()
-	_, data, _ := bytes.Cut(content, []byte{'\n'})
-
-	return election.Value{Data: string(data)}, wrap(s.votePath(), err)
-}

@@ -84,14 +84,14 @@ func (d *drawing) text(class string, x, y, size float64, text string) {
 }
 
 func (d *drawing) head() {
-	for _, line := range wrap(d.chart.title, 18, pageWidth-2*margin) {
+	for _, line := range wrap(d.chart.title, 18) {
 		d.y += 18
 		d.text("strong", margin, d.y, 18, line)
 		d.y += 4
 	}
 	d.y += 2
 	for _, line := range d.chart.about {
-		for _, part := range wrap(line, fontSize, pageWidth-2*margin) {
+		for _, part := range wrap(line, fontSize) {
 			d.y += 14
 			d.text("dim", margin, d.y, fontSize, part)
 			d.y += 2
@@ -151,7 +151,7 @@ func (d *drawing) list(heading, class string, lines []string) {
 
 			break
 		}
-		for _, part := range wrap(line, fontSize, pageWidth-2*margin) {
+		for _, part := range wrap(line, fontSize) {
 			d.y += 16
 			d.text("", margin, d.y, fontSize, part)
 		}

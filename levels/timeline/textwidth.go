@@ -62,8 +62,9 @@ func fit(text string, size, room float64) string {
 	return strings.TrimRight(text[:kept], " ·") + "…"
 }
 
-// wrap splits the text into lines of the given width. A word that is too long is shortened.
-func wrap(text string, size, room float64) []string {
+// wrap splits the text into lines that fit between the margins. A word that is too long is shortened.
+func wrap(text string, size float64) []string {
+	const room = pageWidth - 2*margin
 	var lines []string
 	line := ""
 	for word := range strings.FieldsSeq(text) {

@@ -155,11 +155,6 @@ func (r Ring) Has(key Key) bool {
 	return slices.ContainsFunc(r, func(one Key) bool { return bytes.Equal(one, key) })
 }
 
-// Without returns a copy of the ring without the key.
-func (r Ring) Without(key Key) Ring {
-	return slices.DeleteFunc(slices.Clone(r), func(one Key) bool { return bytes.Equal(one, key) })
-}
-
 // Fingerprints returns the fingerprints of the keys, the encrypting one first.
 func (r Ring) Fingerprints() []string {
 	var all []string

@@ -74,11 +74,11 @@ func rolesOf(c *config.Config, attached map[levels.Target][]string) map[string][
 	return roles
 }
 
-// DataRequest returns the request for some orders, whose IDs begin with first.
-func DataRequest(orders []checkwire.DataOrder, first uint64) (request checkwire.Request) {
+// DataRequest returns the request for some orders. The ID of each is its index.
+func DataRequest(orders []checkwire.DataOrder) (request checkwire.Request) {
 	for i := range orders {
-		request.Orders = append(request.Orders, checkwire.Order{ID: first, Check: config.HealthCheck{Kind: checkwire.KindData}, Data: &orders[i]})
-		first++
+		order := checkwire.Order{ID: uint64(i), Check: config.HealthCheck{Kind: checkwire.KindData}, Data: &orders[i]}
+		request.Orders = append(request.Orders, order)
 	}
 
 	return request
@@ -93,7 +93,7 @@ func LookAtData(ctx context.Context, dial Dialer, units *unitwork.Units, orders 
 		return nil, err
 	}
 	var report checkwire.Report
-	err = json.NewEncoder(attempts.conn).Encode(DataRequest(orders, 0))
+	err = json.NewEncoder(attempts.conn).Encode(DataRequest(orders))
 	for err == nil && len(report.Results) < len(orders) {
 		report = checkwire.Report{}
 		err = attempts.reports.Decode(&report)

@@ -12,11 +12,16 @@ import (
 // statusLineInterval is the minimum time between two status lines, since systemd reports each one to the whole bus.
 const statusLineInterval = 200 * time.Millisecond
 
+// Notifier is agent.Notifier.
+type Notifier interface {
+	Notify(state string) error
+}
+
 // Systemd sends systemd the state of the agent, the pings for its watchdog, and the line that "systemctl status" shows. The
 // loop owns it.
 type Systemd struct {
 	// notifier can be nil.
-	notifier interface{ Notify(state string) error }
+	notifier Notifier
 	problems *problems.Registry
 	// watchdog is WatchdogSec= of the unit, or 0 without a watchdog.
 	watchdog time.Duration
@@ -28,7 +33,7 @@ type Systemd struct {
 }
 
 // NewSystemd returns a Systemd that has sent nothing yet.
-func NewSystemd(notifier interface{ Notify(state string) error }, registry *problems.Registry, watchdog time.Duration) *Systemd {
+func NewSystemd(notifier Notifier, registry *problems.Registry, watchdog time.Duration) *Systemd {
 	return &Systemd{notifier: notifier, problems: registry, watchdog: watchdog}
 }
 

@@ -106,7 +106,7 @@ func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Dur
 	}
 	if q.Err == nil && len(q.Observed)+len(q.Clients.Units) > 0 { // in one call, because it sets the units to watch
 		q.OwnServers = units.ShareServers(q.KnownServers)
-		q.Ended, q.Err = units.Ended(ctx, Union(q.Observed, q.Clients.Units))
+		q.Ended, q.Err = units.Ended(ctx, lists.Union(q.Observed, q.Clients.Units))
 		q.Unanswered = units.Unanswered()
 		q.Clients.Ended = lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Clients.Units, m.Unit) })
 		q.Ended = lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Observed, m.Unit) })
@@ -141,7 +141,7 @@ func (q *Query) queryMissing(ctx context.Context, units port.Units, c *config.Co
 
 // MemberUnits returns the units of all targets, sorted.
 func MemberUnits(members map[levels.Target][]string) []string {
-	return Union(slices.Collect(maps.Values(members))...)
+	return lists.Union(slices.Collect(maps.Values(members))...)
 }
 
 // SameMembers compares without regard to the order of the units.
@@ -149,9 +149,4 @@ func SameMembers(a, b map[levels.Target][]string) bool {
 	return maps.EqualFunc(a, b, func(x, y []string) bool {
 		return slices.Equal(slices.Sorted(slices.Values(x)), slices.Sorted(slices.Values(y)))
 	})
-}
-
-// Union returns the units of all lists, sorted.
-func Union(all ...[]string) []string {
-	return lists.Union(all...)
 }

@@ -232,7 +232,7 @@ func (u *Units) MasterMembers() []string {
 		units = append(units, u.Members[target]...)
 	}
 
-	return resync.Union(units)
+	return lists.Union(units)
 }
 
 // TargetsOf lists the targets of a role that have members.

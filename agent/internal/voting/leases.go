@@ -13,7 +13,9 @@ import (
 
 // Record is agent.LeaseRecord.
 type Record interface {
+	// Last returns the newest record. An earlier process may have written it.
 	Last() (lease.Record, error)
+	// Write replaces the record. It neither fails nor blocks.
 	Write(record lease.Record)
 }
 

@@ -131,7 +131,7 @@ func HasDoubt(checks []levels.CheckView) bool {
 func VerdictDelay(checks []levels.CheckView, lease time.Duration) time.Duration {
 	var notice time.Duration
 	for _, check := range checks {
-		switch reading := reach.Read(&check); {
+		switch reading := check.Reading(); {
 		case !reading.Sensor.NeedsReplies(), reading.Answer == clientnet.No:
 		case reading.IsPending, reading.MayLosePackets:
 			return verdictTime
@@ -148,7 +148,7 @@ func VerdictDelay(checks []levels.CheckView, lease time.Duration) time.Duration 
 // PortState returns the state of the port of which the checks know least.
 func PortState(checks []levels.CheckView) (state election.PortState) {
 	for _, check := range checks {
-		switch reading := reach.Read(&check); {
+		switch reading := check.Reading(); {
 		case reading.Sensor != clientnet.Neighbors:
 		case check.State == levels.CheckIdle:
 			return election.PortDown

@@ -11,7 +11,6 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
-	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
@@ -110,7 +109,7 @@ func (f *Feature) checkAliases(ctx context.Context, next *config.Config) error {
 	if len(checked) == 0 {
 		return nil
 	}
-	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(next), resync.Union(checked))
+	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(next), lists.Union(checked))
 	for _, name := range checked {
 		if err == nil && states[name].Unit != name {
 			err = fmt.Errorf("%w: service %s: it is an alias, which a check cannot follow; use the name %s",

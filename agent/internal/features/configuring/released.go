@@ -39,7 +39,7 @@ func (p *releasePart) follow(levels.Instant) {
 	for _, target := range p.Units.TargetsOf(p.View.Role) {
 		own = append(own, p.Units.Members[target]...)
 	}
-	p.Family.SetUnits(p.Group, resync.Union(own))
+	p.Family.SetUnits(p.Group, lists.Union(own))
 	before := p.moved
 	p.moved = lists.Filter(p.formerMembers(), func(unit string) bool { return slices.Contains(p.foreignUnits(), unit) })
 	if len(p.moved) > 0 && !slices.Equal(p.moved, before) {

@@ -8,7 +8,6 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/configchange"
 	"github.com/cssc-ha/cssc/agent/internal/host"
-	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
@@ -45,7 +44,7 @@ func (f *Feature) stopServices(ctx context.Context, now, next *config.Config) er
 
 	return configchange.EndDemoted(ctx, f.Host, view, configchange.Ending{Units: units}, func() error {
 		for rank := levels.Last.Rank(); rank >= 0; rank-- {
-			if err := f.stopRemoved(ctx, resync.Union(byRank[rank])); err != nil {
+			if err := f.stopRemoved(ctx, lists.Union(byRank[rank])); err != nil {
 				return err
 			}
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/decide/migration"
+	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -63,7 +64,7 @@ type Ports struct {
 	// IsVacant reports whether a probe has found that no machine has the addresses.
 	IsVacant func(ctx context.Context, addresses []migration.Address) bool
 	// Prober is the ARP probe of two_node = "available", and Connect tries a TCP port. Either may be nil.
-	Prober  Prober
+	Prober  addressunit.Prober
 	Connect func(ctx context.Context, target netip.AddrPort) error
 }
 

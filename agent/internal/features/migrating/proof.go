@@ -25,11 +25,6 @@ const (
 	probeRetryDelay = 500 * time.Millisecond
 )
 
-// Prober is agent.Ports.Addresses.
-type Prober interface {
-	Probe(ctx context.Context, request addressunit.ProbeRequest) addressunit.ProbeResult
-}
-
 // assistProof answers the requests with which a command tests the cluster.
 func (f *Feature) assistProof(ctx context.Context, request migration.Request, report *migration.Report) error {
 	switch action := request.Action; {

@@ -205,7 +205,7 @@ func (p *localDataPart) setWatch(orders []checkwire.DataOrder) {
 		for isFirst := true; isFirst || async.Sleep(ctx, time.Second); isFirst = false {
 			conn, err := checker.Connect(ctx, p.dial, p.Units)
 			if err == nil {
-				err = checker.Session{Observe: observe}.Run(ctx, conn, checker.DataRequest(asked, 0))
+				err = checker.Session{Observe: observe}.Run(ctx, conn, checker.DataRequest(asked))
 				asked = withLastRun(orders)
 			}
 			observe(nil, fmt.Errorf("%s: %w", checkwire.Service, err))

@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
 )
@@ -53,7 +54,7 @@ func (s *strayPart) candidates() []string {
 		}
 	}
 
-	return slices.DeleteFunc(resync.Union(out), func(unit string) bool { return allowed[unit] })
+	return slices.DeleteFunc(lists.Union(out), func(unit string) bool { return allowed[unit] })
 }
 
 // apply reports the stray units that a resync has found. It stops those that systemd would not start again, if this

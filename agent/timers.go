@@ -29,7 +29,7 @@ func (l *loop) timerTable() []timers.Timer {
 			Deadline: func() instant { return timers.If(!l.Role.IsDecided(), l.Role.NoMasterAt()) },
 			Run:      func(instant) { l.Role.DecideNoMaster(levels.Term(l.Election.Machine.Summary().Term)) },
 		},
-		{Deadline: func() instant { return timers.If(l.wake != 0, l.wake) }, Run: func(instant) { l.Push(machine.Ticked{}) }},
+		{Deadline: func() instant { return timers.IfSet(l.wake) }, Run: func(instant) { l.Push(machine.Ticked{}) }},
 		// A renewal makes the status stale without a batch, so each pass must read this deadline. The batch then publishes.
 		{Kind: timers.NoBatch, Deadline: l.Publisher.Deadline, Wake: l.Publisher.Wake, Run: func(instant) { l.eventful = true }},
 

@@ -90,7 +90,7 @@ const (
 
 // PackFaults encodes the faults as printable ASCII.
 func PackFaults(faults []Fault) PackedFaults {
-	faults = faults[:min(len(faults), MaxFaults)]
+	faults = lists.Head(faults, MaxFaults)
 	fields := []string{strconv.Itoa(len(faults))}
 	for _, fault := range faults {
 		fields = append(fields, packedText(string(fault.Kind)+" "+fault.Name))

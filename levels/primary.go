@@ -2,7 +2,8 @@ package levels
 
 import (
 	"cmp"
-	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // PrimaryWord takes the place of a sequence in the registration of a primary.
@@ -22,5 +23,5 @@ func (r *Registration) RequestedID() RegistrationID { return cmp.Or(r.PartOf, r.
 
 // RequestedRegistrations returns the registrations that clients have made, without the parts of primaries.
 func (v *View) RequestedRegistrations() []Registration {
-	return slices.DeleteFunc(slices.Clone(v.Registrations), func(r Registration) bool { return r.PartOf != 0 })
+	return lists.Without(v.Registrations, func(r Registration) bool { return r.PartOf != 0 })
 }

@@ -3,6 +3,8 @@ package levels
 import (
 	"cmp"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // Status is everything that the agent publishes. Its Document is the reply to GetStatus. A published status must
@@ -166,5 +168,5 @@ func partition[T any](all []T, matches func(T) bool) (others, matching []T) {
 		return all, nil
 	}
 
-	return slices.DeleteFunc(slices.Clone(all), matches), slices.DeleteFunc(slices.Clone(all), func(entry T) bool { return !matches(entry) })
+	return lists.Without(all, matches), lists.Without(all, func(entry T) bool { return !matches(entry) })
 }

@@ -127,7 +127,7 @@ func (n *Node) selectJoins(missing []levels.NodeID) []levels.NodeID {
 		missing[1], missing[i] = missing[i], missing[1]
 	}
 
-	return missing[:min(joinsPerRound, len(missing))]
+	return lists.Head(missing, joinsPerRound)
 }
 
 // rejoinTimer schedules the repeated joins of a new session.

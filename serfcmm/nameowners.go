@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/wire"
 )
@@ -89,7 +90,7 @@ func (n *nameOwners) claim(name levels.NodeID, origin wire.Origin, now time.Time
 		former := slices.DeleteFunc(owner.former, func(one wire.Origin) bool { return one == origin })
 		wasLocated := isSuccessor || len(former) < len(owner.former)
 		if owner.isLocated {
-			former = slices.Insert(former[:min(len(former), maxFormerOwners-1)], 0, owner.origin)
+			former = slices.Insert(lists.Head(former, maxFormerOwners-1), 0, owner.origin)
 		}
 		*owner = nameOwner{origin: origin, lastSeen: now, isLocated: wasLocated, former: former}
 	case isSuccessor && !owner.isContested:

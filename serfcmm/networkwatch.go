@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -63,10 +64,7 @@ func (n *Node) reportLinks(r *routes) (hasFailure bool) {
 // checkPaths returns the silent paths from the live nodes. It pings the nodes whose packets are too rare for a verdict; each
 // answer travels on all networks.
 func (n *Node) checkPaths(s *session, r *routes) (silent []levels.SilentPath) {
-	isMissing := map[levels.NodeID]bool{}
-	for _, name := range n.missingNodes(s) {
-		isMissing[name] = true
-	}
+	isMissing := lists.Set(n.missingNodes(s), func(name levels.NodeID) levels.NodeID { return name })
 	s.networks.mutex.Lock()
 	defer s.networks.mutex.Unlock()
 	now := time.Now()
@@ -110,7 +108,7 @@ func selectProbes(due []*peerPaths) []*peerPaths {
 		}
 	})
 
-	return due[:min(len(due), maxProbes)]
+	return lists.Head(due, maxProbes)
 }
 
 // setSilentPaths adds the paths to this node's gossip state.

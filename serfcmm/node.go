@@ -370,7 +370,7 @@ func (n *Node) GossipStates() []levels.GossipState {
 	return all
 }
 
-// TypedProblems returns Problems with their kinds.
+// a minute.
 func (n *Node) TypedProblems() []levels.Problem { return n.problems.list() }
 
 // Stats returns the message counters.

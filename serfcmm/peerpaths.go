@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -150,5 +151,5 @@ func (p *peerPaths) dialOrder(now time.Time) []int {
 }
 
 func (p *peerPaths) networksExcept(network int) []int {
-	return slices.DeleteFunc(slices.Clone(p.networks), func(other int) bool { return other == network })
+	return lists.Without(p.networks, func(other int) bool { return other == network })
 }

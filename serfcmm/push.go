@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/serf/serf"
 
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -65,7 +66,7 @@ func (s *session) ping(self levels.NodeID, most int) int {
 		return m.Status != serf.StatusAlive || m.Name == string(self)
 	})
 	rand.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
-	members = members[:min(most, len(members))]
+	members = lists.Head(members, most)
 	for i := range members {
 		go func() { // it ends after the probe timeout
 			to := &net.UDPAddr{IP: members[i].Addr, Port: int(members[i].Port)}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -56,7 +57,7 @@ func (c Config) ProbedAddresses() []Address {
 		}
 	}
 
-	return append(first, others...)[:min(len(first)+len(others), maxProbedAddresses)]
+	return lists.Head(append(first, others...), maxProbedAddresses)
 }
 
 func (c Config) hasRoleEntries() bool {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -229,7 +230,7 @@ func (r *reader) checkSharedDevice(i int) {
 }
 
 func (r *reader) checkTwoNodeFences() {
-	voters := slices.DeleteFunc(slices.Clone(r.config.Nodes), func(n Node) bool { return !n.Vote })
+	voters := lists.Without(r.config.Nodes, func(n Node) bool { return !n.Vote })
 	if len(voters) != 2 {
 		return
 	}

@@ -133,7 +133,7 @@ func (c HealthCheck) PublicTarget() string {
 // NodeChecks returns the checks that apply to this node. A node that is not eligible has only those of units. An eligible one
 // also has two checks for the interface of each address: of its link, unless a [[check]] of the node names that interface, and of its port.
 func (c Config) NodeChecks() []HealthCheck {
-	checks := slices.DeleteFunc(slices.Clone(c.Checks), func(check HealthCheck) bool { return check.Unit == "" && !c.Levels.Eligible })
+	checks := lists.Without(c.Checks, func(check HealthCheck) bool { return check.Unit == "" && !c.Levels.Eligible })
 	for i := range checks {
 		checks[i].NeedsStandIn = checks[i].Keepalived && c.HasStandIn()
 	}

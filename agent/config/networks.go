@@ -96,7 +96,7 @@ func (r *reader) checkNetworks(nodes []Node) {
 		owners[node.Address] = node
 	}
 	for i := range len(MoreAddresses{}) {
-		members := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return n.MoreAddresses[i] == "" })
+		members := lists.Without(nodes, func(n Node) bool { return n.MoreAddresses[i] == "" })
 		for _, node := range members {
 			address := node.MoreAddresses[i]
 			first := members[0].MoreAddresses[i]

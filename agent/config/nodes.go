@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -140,7 +141,7 @@ func (r *reader) checkCluster(nodes []Node) {
 
 // checkVoters warns about numbers of voters that tolerate fewer failures than expected.
 func (r *reader) checkVoters(nodes []Node) {
-	voters := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return !n.Vote })
+	voters := lists.Without(nodes, func(n Node) bool { return !n.Vote })
 	count := len(voters)
 	switch {
 	case count == 0, count == 2 && r.config.Mastership.TwoNode != TwoNodeHold:

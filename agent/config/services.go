@@ -85,12 +85,12 @@ func (s Service) Place() string {
 // NodeServices returns the services of this node, stopped ones included. A node that is not eligible leaves those of all
 // nodes alone. It has the others so that they do not run there.
 func (c Config) NodeServices() []Service {
-	return slices.DeleteFunc(slices.Clone(c.Services), func(s Service) bool { return s.Role() == RoleAll && !c.Levels.Eligible })
+	return lists.Without(c.Services, func(s Service) bool { return s.Role() == RoleAll && !c.Levels.Eligible })
 }
 
 // ServicesOf returns the entries of one unit, sorted by role.
 func ServicesOf(services []Service, unit string) []Service {
-	return sortedServices(slices.DeleteFunc(slices.Clone(services), func(s Service) bool { return s.Unit != unit }))
+	return sortedServices(lists.Without(services, func(s Service) bool { return s.Unit != unit }))
 }
 
 // ChangedServices returns the units that are added, removed, stopped or started, or get another role or level, sorted.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/plaintext"
 )
 
@@ -33,7 +34,7 @@ func didYouMean(name string, candidates []string) string {
 }
 
 func validChoices(candidates []string) string {
-	return "valid choices: " + strings.Join(slices.Compact(slices.Sorted(slices.Values(candidates))), ", ")
+	return "valid choices: " + strings.Join(lists.Union(candidates), ", ")
 }
 
 // tablesWith returns the headers of the top-level tables that have a key. It reads an empty table of each kind, and sees what is looked up.

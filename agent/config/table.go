@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -135,7 +136,7 @@ func (t *table) reportUnknownKeys() {
 	}
 	unknown := sortedKeys(rest)
 	isOwn := func(header string) bool { return strings.HasPrefix(t.path, strings.Trim(header, "[]")) }
-	for _, key := range unknown[:min(len(unknown), maxUnknownKeys)] {
+	for _, key := range lists.Head(unknown, maxUnknownKeys) {
 		if len(t.reader.problems) > maxProblems { // the advice is costly, and would not be shown
 			return
 		}

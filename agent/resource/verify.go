@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -79,7 +80,7 @@ func (d *description) pacemakerTools() []string {
 	code = strings.ReplaceAll(code, "ocf_promotion_score", "crm_attribute") // a wrapper in ocf-shellfuncs
 	tools := regexp.MustCompile(`\b(crm_(attribute|failcount|master|mon|node|resource|standby|ticket)|attrd_updater|cibadmin)\b`)
 
-	return slices.Compact(slices.Sorted(slices.Values(tools.FindAllString(code, -1))))
+	return lists.Union(tools.FindAllString(code, -1))
 }
 
 // warnings names agents that do less than their users may expect, and time limits that do not fit.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/internal/layout"
 	"github.com/cssc-ha/cssc/levels/recovery"
@@ -201,10 +202,7 @@ func (t *tracker) forgetRestarted() {
 	if t.run.exists() || len(t.Restarted) == 0 {
 		return
 	}
-	isBehind := make(map[string]bool, len(t.CatchUps))
-	for i := range t.CatchUps {
-		isBehind[t.CatchUps[i].Component] = true
-	}
+	isBehind := lists.Set(t.CatchUps, func(c catchUp) string { return c.Component })
 	t.Restarted = slices.DeleteFunc(t.Restarted, func(name string) bool { return !isBehind[name] })
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/internal/layout"
 	"github.com/cssc-ha/cssc/levels/recovery"
@@ -158,12 +159,7 @@ func (m *Machine) index() {
 }
 
 func setOf(targets []levels.Target) map[levels.Target]bool {
-	set := make(map[levels.Target]bool, len(targets))
-	for _, target := range targets {
-		set[target] = true
-	}
-
-	return set
+	return lists.Set(targets, func(target levels.Target) levels.Target { return target })
 }
 
 func (m *Machine) indexConfig() {

@@ -111,10 +111,7 @@ func (s *callbacks) abandonEnding() {
 
 // listEnding leaves out a component that has missed its promote. It has no state, and its demote could overwrite a checkpoint.
 func (t *tracker) listEnding(unit string, hung []levels.ClientID) {
-	lacksRole := map[string]bool{}
-	for _, c := range t.CatchUps {
-		lacksRole[c.Component] = true
-	}
+	lacksRole := lists.Set(t.CatchUps, func(c catchUp) string { return c.Component })
 	for _, missed := range t.Missed {
 		lacksRole[missed.Component] = lacksRole[missed.Component] || missed.Position.Sequence == levels.Promote
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -226,10 +227,7 @@ func (m *Machine) deliverPeerChanges() {
 	if !slices.ContainsFunc(m.state.Followers, func(f follower) bool { return len(f.Changes) > 0 }) {
 		return
 	}
-	isOpen := make(map[levels.RegistrationID]bool, len(m.state.MasterCalls))
-	for i := range m.state.MasterCalls {
-		isOpen[m.state.MasterCalls[i].Registration.ID] = true
-	}
+	isOpen := lists.Set(m.state.MasterCalls, func(call MasterCall) levels.RegistrationID { return call.Registration.ID })
 	for i := range m.state.Followers {
 		if f := &m.state.Followers[i]; len(f.Changes) > 0 && !isOpen[f.ID] {
 			m.openMasterCall(f.ID, levels.InvocationView{Peer: f.Changes[0].PeerChange, Initial: f.Changes[0].Initial})

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -156,7 +157,7 @@ func (m *Machine) describeStage(stage Stage, stopped dryRun) []string {
 	target := stage.Target
 	units := stage.Units
 	if len(units) == 0 {
-		units = slices.DeleteFunc(slices.Clone(m.targets.Members[target]), func(u string) bool {
+		units = lists.Without(m.targets.Members[target], func(u string) bool {
 			return m.isRetained(target, stage.RetainedRole, u)
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/internal/layout"
@@ -208,7 +209,7 @@ func (m *Machine) clientsOf(part *clientPart, target levels.Target) []string {
 		return nil
 	}
 
-	return slices.DeleteFunc(slices.Clone(m.targets.Members[target]), func(unit string) bool {
+	return lists.Without(m.targets.Members[target], func(unit string) bool {
 		return target.Height() == lowest && (m.isReplica(part, unit) || !layout.IsService(unit))
 	})
 }

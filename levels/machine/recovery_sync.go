@@ -97,12 +97,12 @@ func (m *Machine) syncNext() {
 		sync.Queue = sync.Queue[1:]
 		missing, all := m.missingMembers(target)
 		if sync.Only != "" {
-			missing = slices.DeleteFunc(slices.Clone(missing), func(unit string) bool { return unit != sync.Only })
+			missing = lists.Without(missing, func(unit string) bool { return unit != sync.Only })
 			all = false
 		}
 		taken := sync.Beside.units(m.targets)
 		isTaken := func(unit string) bool { return taken[unit] }
-		units := m.deferBlocked(target, slices.DeleteFunc(slices.Clone(missing), isTaken))
+		units := m.deferBlocked(target, lists.Without(missing, isTaken))
 		if len(units) == 0 {
 			if m.lostTargets[target] && target.Plain && sync.Only == "" {
 				m.startPlain(target)
@@ -200,7 +200,7 @@ func (m *Machine) settleRestart(member levels.Member) {
 	if sync := m.state.Sync; !sync.Task.Stop && member.Outcome.Succeeded() && len(sync.Units) > 1 && slices.Contains(sync.Units, member.Unit) {
 		m.finishSync(sync.Task.Target, member)
 		sync.Settled = append(slices.Clip(sync.Settled), member.Unit)
-		sync.Units = slices.DeleteFunc(slices.Clone(sync.Units), func(unit string) bool { return unit == member.Unit })
+		sync.Units = lists.Without(sync.Units, func(unit string) bool { return unit == member.Unit })
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -174,7 +175,7 @@ func (m *Machine) killRoleMembers() {
 	}
 	keep := m.roleTargets(run.To)
 	for _, target := range m.targetsOfRole(run.From) {
-		units := slices.DeleteFunc(slices.Clone(m.targets.Members[target]), func(unit string) bool {
+		units := lists.Without(m.targets.Members[target], func(unit string) bool {
 			return slices.ContainsFunc(run.Participants, func(p ParticipantState) bool { return p.Busy && p.Name == unit && p.StopAttempts == 2 })
 		})
 		m.forgetTarget(target)

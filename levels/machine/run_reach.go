@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/internal/layout"
@@ -153,7 +154,7 @@ func (m *Machine) missedCallbacks() (missed []levels.MissedCallback) {
 		}
 	}
 
-	return slices.Concat(missed, slices.DeleteFunc(slices.Clone(m.callbacks.Missed), func(c levels.MissedCallback) bool {
+	return slices.Concat(missed, lists.Without(m.callbacks.Missed, func(c levels.MissedCallback) bool {
 		return isUnreachable[registrationKey{c.Component, c.Position}]
 	}))
 }

@@ -112,7 +112,7 @@ func (g *gatherer) describeFaults(faults []*Fault, dampedUntil map[faultKey]leve
 }
 
 func (g *gatherer) describePeer(peer PeerState) peerFacts {
-	return peerFacts{PeerState: peer, subjects: setOf(peer.Faults, subjectOf), retryAt: g.past.retryTime(g.Now, peer.Node)}
+	return peerFacts{PeerState: peer, subjects: lists.Set(peer.Faults, subjectOf), retryAt: g.past.retryTime(g.Now, peer.Node)}
 }
 
 // subjectOf returns what is broken. A broken resource fails in its monitor where it has run, and otherwise in its own unit.
@@ -131,7 +131,7 @@ func (g *gatherer) isAwaitedOnMaster(c *check) bool {
 
 // servesClients reports whether a change of master would interrupt anything that works, or that is about to.
 func (g *gatherer) servesClients() bool {
-	isSilent := setOf(lists.Filter(g.faults, (*Fault).isSilent), func(f *Fault) string { return f.Unit })
+	isSilent := lists.Set(lists.Filter(g.faults, (*Fault).isSilent), func(f *Fault) string { return f.Unit })
 	hasAddress := g.Targets.HasAddress()
 	isReachable := g.Targets.HasOnMaster(g.isUpAddress)
 	servesByNode := slices.ContainsFunc(g.Health.Units, func(u levels.NodeUnit) bool {

@@ -215,7 +215,7 @@ func (m *Memory) TrackFaults(s *Supervision, situation *Situation, isAtRest bool
 	}
 	m.trackFirstVerdicts(&s.Node)
 	faults := newGatherer(s, m, situation).faults
-	isPresent := setOf(faults, (*Fault).key)
+	isPresent := lists.Set(faults, (*Fault).key)
 	isSettledVice := s.Role == levels.RoleVice && isAtRest
 	for _, f := range m.failures {
 		if f.Kind == hasFault && f.Until == 0 && !isPresent[keyOf(f.Fault)] {
@@ -259,7 +259,7 @@ func (m *Memory) NoteSteps(now levels.Instant, decisions ...levels.Decision) {
 		decisions[i].TakenAt = now
 	}
 	isRestart := func(d levels.Decision) bool { return d.Action == levels.RecoveryRestart }
-	isReplaced := setOf(decisions, isRestart)
+	isReplaced := lists.Set(decisions, isRestart)
 	m.lastSteps = append(slices.DeleteFunc(m.lastSteps, func(old levels.Decision) bool { return isReplaced[isRestart(old)] }), decisions...)
 }
 

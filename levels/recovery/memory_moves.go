@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -43,7 +44,7 @@ func (m *Memory) NoteGivingUp(s *Supervision, facts *Facts) {
 func (m *Memory) NoteElected(now levels.Instant, faults []levels.Fault) {
 	m.ElectedAt = now
 	m.MasterSince = now
-	isPresent := setOf(faults, keyOf)
+	isPresent := lists.Set(faults, keyOf)
 	m.forget(func(f *Failure) bool {
 		mayHavePassed := f.Lacked == 0 && !isPresent[keyOf(f.Fault)] // nothing has shown that it lasts
 

@@ -65,7 +65,7 @@ func (s *Supervision) noteNewFailure(target levels.Target, member levels.Member)
 // keptEnded returns the unread and the unstarted members. Only a start tells whether the latter work, but in a pause none follows. So one
 // that seems to run then is no longer a fault, which would move the role at the end of the pause.
 func (s *Supervision) keptEnded(inactive []levels.Member, unread map[string]bool) (kept []levels.MemberView) {
-	isInactive := setOf(inactive, func(member levels.Member) string { return member.Unit })
+	isInactive := lists.Set(inactive, func(member levels.Member) string { return member.Unit })
 	for _, e := range s.ends() {
 		old := e.MemberView
 		if unread[old.Unit] {
@@ -80,7 +80,7 @@ func (s *Supervision) keptEnded(inactive []levels.Member, unread map[string]bool
 }
 
 func (s *Supervision) replaceEnded(ended []levels.MemberView) {
-	hasEnded := setOf(ended, func(member levels.MemberView) string { return member.Unit })
+	hasEnded := lists.Set(ended, func(member levels.MemberView) string { return member.Unit })
 	before := s.ends()
 	for _, e := range before {
 		e.unit.ends = nil
@@ -96,15 +96,6 @@ func (s *Supervision) replaceEnded(ended []levels.MemberView) {
 		}
 	}
 	s.listEnded(ended...)
-}
-
-func setOf[T any, K comparable](list []T, key func(T) K) map[K]bool {
-	set := make(map[K]bool, len(list))
-	for _, item := range list {
-		set[key(item)] = true
-	}
-
-	return set
 }
 
 // CountFailedNewMembers makes faults of the new members that have not started. Clients may have had them from the last master.

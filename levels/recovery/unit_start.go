@@ -1,8 +1,7 @@
 package recovery
 
 import (
-	"slices"
-
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
@@ -73,7 +72,7 @@ func (s *Supervision) blocks(failed, target levels.Target, name string, work *Wo
 // DeferBlocked takes over the units that are stuck, stopped or blocked, and returns the others. A node at rest has observed its stops
 // again, and hasCarried reports that one which is not has met a stop from before its run.
 func (s *Supervision) DeferBlocked(target levels.Target, units []string, work *Work, isAtRest bool) (free []string, hasCarried bool) {
-	free = slices.DeleteFunc(slices.Clone(units), func(name string) bool {
+	free = lists.Without(units, func(name string) bool {
 		if u := s.of(name); u.isStuck {
 			u.isOwed = true
 			s.markFailed(target, name, string(s.Name)+" still runs it after a forced stop")

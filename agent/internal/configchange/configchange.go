@@ -3,10 +3,10 @@
 package configchange
 
 import (
-	"slices"
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -62,7 +62,7 @@ func DescribeFile(shared string, c *config.Config) agreed.Configuration {
 
 // WithoutUnlisted removes the nodes that are only kept because they still have a vote.
 func WithoutUnlisted(c config.Config) config.Config {
-	c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(node config.Node) bool { return node.Unlisted })
+	c.Nodes = lists.Without(c.Nodes, func(node config.Node) bool { return node.Unlisted })
 	if c.Witness.Unlisted {
 		c.Witness = config.Witness{}
 	}

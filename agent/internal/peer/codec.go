@@ -43,7 +43,7 @@ func encodeError(err error) *peerwire.Refusal {
 		if errors.Is(err, row.sentinel) {
 			obstacles := levels.ObstaclesOf(err)
 
-			return &peerwire.Refusal{Kind: row.kind, Text: err.Error(), Obstacles: obstacles[:min(len(obstacles), maxObstacles)]}
+			return &peerwire.Refusal{Kind: row.kind, Text: err.Error(), Obstacles: lists.Head(obstacles, maxObstacles)}
 		}
 	}
 

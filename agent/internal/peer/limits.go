@@ -65,11 +65,11 @@ func Fitting(documents []string, empty string) []json.RawMessage {
 }
 
 // CleanList is CleanLines that also limits their number.
-func CleanList(lines []string) []string { return CleanLines(lines[:min(len(lines), listLimit)]) }
+func CleanList(lines []string) []string { return CleanLines(lists.Head(lines, listLimit)) }
 
 // CleanProblems applies the limits of texts and plans to the problems of another node.
 func CleanProblems(received []levels.Problem) []levels.Problem {
-	list := slices.Clone(received[:min(len(received), listLimit)])
+	list := slices.Clone(lists.Head(received, listLimit))
 	for i := range list {
 		p := &list[i]
 		p.Kind = levels.ProblemKind(Clean(string(p.Kind)))

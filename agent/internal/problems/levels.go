@@ -62,7 +62,7 @@ func (r *Registry) ApplyCallbacks(view *levels.View) {
 			r.Put("failover", Of(advice.FailoverUndone, last.Failures))
 		}
 	}
-	for _, stray := range view.StrayPrimaries[:min(len(view.StrayPrimaries), maxNamedUnits)] {
+	for _, stray := range lists.Head(view.StrayPrimaries, maxNamedUnits) {
 		where := ""
 		if stray.PID != 0 {
 			where = fmt.Sprintf(", process %d", stray.PID)
@@ -72,7 +72,7 @@ func (r *Registry) ApplyCallbacks(view *levels.View) {
 		}
 		r.Put("primary "+stray.Component, Of(advice.StrayPrimary, stray.Component, where).WithUnit(stray.Unit))
 	}
-	for _, missed := range view.MissedCallbacks[:min(len(view.MissedCallbacks), maxNamedUnits)] { // the unreachable ones come first
+	for _, missed := range lists.Head(view.MissedCallbacks, maxNamedUnits) { // the unreachable ones come first
 		if missed.IsUnreachable {
 			problem := Of(advice.CallbackUnreached, missed.Component, missed.Position, missed.Reason)
 			r.Put(fmt.Sprint("callback ", missed.Component, " ", missed.Position), problem.WithUnit(missed.Unit))
@@ -105,23 +105,23 @@ func (r *Registry) ApplyKeptEdits(paths []string) {
 	r.Clear("kept edits")
 	r.Clear("lost changes")
 	if len(edits) > 0 {
-		r.Put("kept edits", Of(advice.EditKept, shell.Quote(edits[:min(len(edits), maxNamedUnits)]...), shell.Quote(edits[0])))
+		r.Put("kept edits", Of(advice.EditKept, shell.Quote(lists.Head(edits, maxNamedUnits)...), shell.Quote(edits[0])))
 	}
 	if len(lost) > 0 {
-		r.Put("lost changes", Of(advice.ChangeLost, shell.Quote(lost[:min(len(lost), maxNamedUnits)]...), shell.Quote(lost[0])))
+		r.Put("lost changes", Of(advice.ChangeLost, shell.Quote(lists.Head(lost, maxNamedUnits)...), shell.Quote(lost[0])))
 	}
 }
 
 // ApplyUnstartable reports the members that systemd cannot start. A masked unit is masked on purpose.
 func (r *Registry) ApplyUnstartable(found []levels.Problem) {
-	found = slices.DeleteFunc(slices.Clone(found), func(one levels.Problem) bool { return one.Kind == levels.ProblemUnitMasked })
+	found = lists.Without(found, func(one levels.Problem) bool { return one.Kind == levels.ProblemUnitMasked })
 	if len(found) == 0 {
 		r.Clear("unstartable")
 
 		return
 	}
 	slices.SortFunc(found, func(a, b levels.Problem) int { return cmp.Compare(a.Unit, b.Unit) })
-	list := lists.Map(found[:min(len(found), maxNamedUnits)], func(one levels.Problem) string { return one.Unit + ": " + one.Text })
+	list := lists.Map(lists.Head(found, maxNamedUnits), func(one levels.Problem) string { return one.Unit + ": " + one.Text })
 	problem := levels.NewProblem(levels.ProblemUnitUnstartable, "units of the levels cannot be started: "+strings.Join(list, "; "))
 	if len(found) == 1 {
 		problem.Unit = found[0].Unit

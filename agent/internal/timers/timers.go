@@ -23,6 +23,9 @@ func If(isSet bool, at levels.Instant) levels.Instant {
 	return Never
 }
 
+// IfSet returns the time, or Never if it is 0.
+func IfSet(at levels.Instant) levels.Instant { return If(at != 0, at) }
+
 // Kind relates a timer to the batches of the loop.
 type Kind uint8
 

@@ -113,10 +113,7 @@ func (u *Units) Start(order machine.StartUnits, guards []func(context.Context) e
 
 // withDeparted completes the results for a whole target. A known unit without one has left the target since the last resync.
 func withDeparted(members []levels.Member, known []string) []levels.Member {
-	hasResult := make(map[string]bool, len(members))
-	for _, member := range members {
-		hasResult[member.Unit] = true
-	}
+	hasResult := lists.Set(members, func(member levels.Member) string { return member.Unit })
 	for _, unit := range known {
 		if !hasResult[unit] {
 			members = append(members, levels.Member{Unit: unit, Outcome: levels.OutcomeSkipped, Reason: "it has left the target"})
@@ -326,7 +323,7 @@ func (u *Units) TaskTimeout() time.Duration {
 
 // WithoutScripts removes the finished scripts from the ended units. The journal gets one warning for each run of a script.
 func (u *Units) WithoutScripts(ended []levels.Member) []levels.Member {
-	rest := slices.DeleteFunc(slices.Clone(ended), func(member levels.Member) bool {
+	rest := lists.Without(ended, func(member levels.Member) bool {
 		if u.scripts[member.Unit] == member { // a new time limit does not change the result of an earlier run
 			return true
 		}

@@ -29,6 +29,14 @@ func Filter[T any](list []T, keep func(T) bool) []T {
 	return kept
 }
 
+// Without is slices.DeleteFunc on a copy. The result is nil only if the list is.
+func Without[List ~[]T, T any](list List, matches func(T) bool) List {
+	return slices.DeleteFunc(slices.Clone(list), matches)
+}
+
+// Head returns the first elements, at most limit of them. It does not copy them.
+func Head[List ~[]T, T any](list List, limit int) List { return list[:min(len(list), limit)] }
+
 // FilterMap converts the elements for which pick reports true. The result is nil if there are none.
 func FilterMap[From, To any](list []From, pick func(From) (To, bool)) []To {
 	var picked []To
@@ -70,6 +78,16 @@ func FindPointer[T any](list []T, matches func(*T) bool) *T {
 	}
 
 	return nil
+}
+
+// Set returns the keys of the elements as a set.
+func Set[T any, K comparable](list []T, key func(T) K) map[K]bool {
+	set := make(map[K]bool, len(list))
+	for _, element := range list {
+		set[key(element)] = true
+	}
+
+	return set
 }
 
 // Union returns each element of the lists once, sorted, in a new slice. It is nil if there are none.

@@ -20,6 +20,15 @@ func TestOperationsKeepTheOrderAndTheirArgument(t *testing.T) {
 	if got := lists.FilterMap(numbers, func(n int) (string, bool) { return strconv.Itoa(n), isEven(n) }); !slices.Equal(got, []string{"4", "2"}) {
 		t.Errorf("FilterMap = %v", got)
 	}
+	if got := lists.Without(numbers, isEven); !slices.Equal(got, []int{3, 1}) {
+		t.Errorf("Without = %v", got)
+	}
+	if short, all := lists.Head(numbers, 1), lists.Head(numbers, 9); !slices.Equal(short, []int{3}) || !slices.Equal(all, numbers) {
+		t.Errorf("Head = %v and %v", short, all)
+	}
+	if got := lists.Set(numbers, strconv.Itoa); len(got) != 4 || !got["3"] {
+		t.Errorf("Set = %v", got)
+	}
 	if got := lists.Count(numbers, isEven); got != 2 {
 		t.Errorf("Count = %v", got)
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/BurntSushi/toml"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // ErrInline means that an array is written as name = [{…}], which a Document reads but does not edit.
@@ -173,7 +175,7 @@ func (d *Document) replace(array, text string, change func([]Entry) []Entry) err
 
 // statements returns the statements of a key or table, and of all below it.
 func (d *Document) statements(path string) []Span {
-	return slices.DeleteFunc(slices.Clone(d.layout.Statements), func(s Span) bool {
+	return lists.Without(d.layout.Statements, func(s Span) bool {
 		return s.Path != path && !strings.HasPrefix(s.Path, path+".")
 	})
 }

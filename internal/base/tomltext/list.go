@@ -14,7 +14,7 @@ var itemEnd = regexp.MustCompile(`^[ \t]*,?[ \t]*`)
 // withItems returns the text with a changed list of plain values. It can replace items, remove some, or append some, and keeps the
 // layout and the comments of the others.
 func (d *Document) withItems(path string, old, next []any) string {
-	items := slices.DeleteFunc(slices.Clone(d.layout.Values), func(s Span) bool { return !strings.HasPrefix(s.Path, path+"[") })
+	items := lists.Without(d.layout.Values, func(s Span) bool { return !strings.HasPrefix(s.Path, path+"[") })
 	text := d.text
 	switch {
 	case len(items) != len(old) || len(old) == 0:

@@ -15,6 +15,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 const (
@@ -204,5 +206,5 @@ func (m *Machine) Forget() {
 
 // without leaves the list as it is, because a copy of the machine may share it.
 func without[T any](list []T, isDropped func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(list), isDropped)
+	return lists.Without(list, isDropped)
 }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 )
 
@@ -15,9 +16,9 @@ func (s *State) AddPassedChecks(digests []string) error {
 	if !slices.ContainsFunc(digests, func(digest string) bool { return !slices.Contains(s.PassedChecks, digest) }) {
 		return ErrUnchanged
 	}
-	older := slices.DeleteFunc(slices.Clone(s.PassedChecks), func(digest string) bool { return slices.Contains(digests, digest) })
+	older := lists.Without(s.PassedChecks, func(digest string) bool { return slices.Contains(digests, digest) })
 	all := slices.Concat(digests, older)
-	s.PassedChecks = all[:min(len(all), maxPassedChecks)]
+	s.PassedChecks = lists.Head(all, maxPassedChecks)
 
 	return nil
 }
@@ -25,7 +26,7 @@ func (s *State) AddPassedChecks(digests []string) error {
 // ChangeNewServices adds units to NewServices, and removes others.
 func (s *State) ChangeNewServices(added, removed []string) error {
 	next := slices.DeleteFunc(slices.Concat(s.NewServices, added), func(unit string) bool { return slices.Contains(removed, unit) })
-	if next = slices.Compact(slices.Sorted(slices.Values(next))); slices.Equal(next, s.NewServices) {
+	if next = lists.Union(next); slices.Equal(next, s.NewServices) {
 		return ErrUnchanged
 	}
 	s.NewServices = next

@@ -100,9 +100,9 @@ func (s *State) Replace(r Replacement) error {
 
 // noteFormer precedes the change of the configuration that removes the nodes.
 func (s *State) noteFormer(removed []levels.NodeID, isListed func(levels.NodeID) bool) {
-	earlier := slices.DeleteFunc(slices.Clone(s.Former), func(node levels.NodeID) bool { return slices.Contains(removed, node) })
+	earlier := lists.Without(s.Former, func(node levels.NodeID) bool { return slices.Contains(removed, node) })
 	s.Former = slices.DeleteFunc(slices.Concat(removed, earlier), isListed)
-	s.Former = s.Former[:min(len(s.Former), maxFormerNodes)]
+	s.Former = lists.Head(s.Former, maxFormerNodes)
 	addresses := map[levels.NodeID]string{}
 	for _, node := range s.Former {
 		if listed := s.Configuration.Addresses[node]; len(listed) > 0 {

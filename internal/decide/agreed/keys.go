@@ -188,5 +188,5 @@ func sortedSet(keys []string) []string {
 }
 
 func without(keys []string, others ...string) []string {
-	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return slices.Contains(others, key) })
+	return lists.Without(keys, func(key string) bool { return slices.Contains(others, key) })
 }

@@ -18,7 +18,7 @@ type OwedRotation struct {
 func (s *State) OweRotation(removed []levels.NodeID) {
 	if len(removed) > 0 {
 		nodes := lists.Union(s.OwedRotation.Nodes, removed)
-		s.OwedRotation = OwedRotation{Nodes: nodes[:min(len(nodes), maxFormerNodes)]}
+		s.OwedRotation = OwedRotation{Nodes: lists.Head(nodes, maxFormerNodes)}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -51,7 +52,7 @@ func (w *Write) Next(current election.Value) (proposal string, final State, err 
 	case err != nil:
 		return "", State{}, err
 	}
-	next.Writes = slices.Insert(next.Writes[:min(len(next.Writes), maxWrites-1)], 0, w.ID)
+	next.Writes = slices.Insert(lists.Head(next.Writes, maxWrites-1), 0, w.ID)
 	if proposal, err = next.Encode(); err == nil {
 		w.base = current.Serial
 		w.hasProposed = true

@@ -3,6 +3,7 @@ package migration
 import (
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -24,7 +25,7 @@ func (p *Plan) RunsServices() bool {
 // nextWithServices ends the old tool on all nodes before the Apply. The holder releases last, so that the services do not move first.
 // The other units stay until all nodes have released, because a node that loses its quorum may fence itself.
 func (c *Command) nextWithServices(reports Reports) Step {
-	others := slices.DeleteFunc(slices.Clone(c.Plan.Nodes), func(node levels.NodeID) bool { return node == c.Plan.Holder })
+	others := lists.Without(c.Plan.Nodes, func(node levels.NodeID) bool { return node == c.Plan.Holder })
 	nodes := slices.Concat(others, []levels.NodeID{c.Plan.Holder})
 	for _, node := range nodes {
 		if units := reports[node].Units; len(units) > 0 && units[0].IsActive {

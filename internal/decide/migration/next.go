@@ -219,7 +219,7 @@ func (c *Command) turnBack(mayBeApplied bool) {
 
 // Pending returns the nodes whose part is not known to be done at the end.
 func (c *Command) Pending(reports Reports) []levels.NodeID {
-	return slices.DeleteFunc(slices.Clone(c.Plan.Nodes), func(node levels.NodeID) bool {
+	return lists.Without(c.Plan.Nodes, func(node levels.NodeID) bool {
 		return reports[node] != nil && !slices.Contains(c.skipped, node)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -126,5 +127,5 @@ func (w *Watch) Findings() string {
 	}
 	entries = append(entries, ports...)
 
-	return strings.Join(entries[:min(len(entries), maxFindings)], "")
+	return strings.Join(lists.Head(entries, maxFindings), "")
 }

@@ -3,6 +3,7 @@ package takeover
 import (
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -32,7 +33,7 @@ func MarkExpected(status *levels.Status, checks []string) {
 
 // Unexpected returns the faults that need an operator.
 func Unexpected(faults []levels.Fault) []levels.Fault {
-	return slices.DeleteFunc(slices.Clone(faults), func(fault levels.Fault) bool { return fault.IsExpected })
+	return lists.Without(faults, func(fault levels.Fault) bool { return fault.IsExpected })
 }
 
 // HasPresentFault leaves out the mark of a failed start, which must not keep a node from trying when no other can serve.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/levels"
@@ -89,7 +90,7 @@ type Obstacles []Obstacle
 
 // For returns the obstacles that count for a purpose.
 func (list Obstacles) For(purpose Purpose) Obstacles {
-	return slices.DeleteFunc(slices.Clone(list), func(o Obstacle) bool { return o.purposes&purpose == 0 })
+	return lists.Without(list, func(o Obstacle) bool { return o.purposes&purpose == 0 })
 }
 
 // IsOnly reports whether the list has one obstacle, of this kind.

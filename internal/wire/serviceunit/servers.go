@@ -1,6 +1,10 @@
 package serviceunit
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
+)
 
 // MaxServers bounds the entries of a unit. Its commands may differ between the nodes, as by an address or the release of a script.
 const MaxServers = 8
@@ -26,7 +30,7 @@ func (s Servers) Port(unit, commands string) uint16 {
 
 // With returns the entries of a unit after one more, which replaces that of the same commands, or the oldest of too many.
 func (s Servers) With(unit string, added Server) []Server {
-	all := append(slices.DeleteFunc(slices.Clone(s[unit]), func(one Server) bool { return one.Commands == added.Commands }), added)
+	all := append(lists.Without(s[unit], func(one Server) bool { return one.Commands == added.Commands }), added)
 
 	return all[max(0, len(all)-MaxServers):]
 }

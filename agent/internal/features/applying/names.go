@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
@@ -51,9 +50,9 @@ func (f *Feature) findNames(ctx context.Context, next *config.Config) namesAnswe
 		}, !m.IsRequired()
 	})
 	isBlocking := func(m missingName) bool { return m.IsBlocking }
-	found = append(lists.Filter(found, isBlocking), slices.DeleteFunc(slices.Clone(found), isBlocking)...)
+	found = append(lists.Filter(found, isBlocking), lists.Without(found, isBlocking)...)
 
-	return namesAnswer{Missing: found[:min(len(found), maxMissingNames)]}
+	return namesAnswer{Missing: lists.Head(found, maxMissingNames)}
 }
 
 // reviewNames returns the lines of the plan about the names.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 )
 
@@ -31,7 +32,7 @@ func (f *Feature) newStopRisks(ctx context.Context, next *config.Config) (added 
 		}
 	}
 
-	return added[:min(len(added), maxFindings)]
+	return lists.Head(added, maxFindings)
 }
 
 func describeRisk(c *config.Config, risk serviceunit.StopRisk) string {

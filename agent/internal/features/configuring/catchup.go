@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/upgrade"
@@ -132,7 +133,7 @@ func (p *catchUpPart) addresses(nodes []levels.NodeID) []string {
 		}
 	}
 
-	return slices.Compact(slices.Sorted(slices.Values(all)))
+	return lists.Union(all)
 }
 
 // handleAnnounce fetches a newer configuration of this node's cluster. A node that has a master takes it only from that one, and only while

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/decide/install"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
@@ -348,7 +349,7 @@ func (f *Feature) dropUnlisted(levels.Instant) {
 		if c.Witness.Unlisted { // ApplyConfig keeps it while it votes
 			next.Witness = config.Witness{}
 		}
-		next.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), isGone)
+		next.Nodes = lists.Without(c.Nodes, isGone)
 		f.ApplyConfig(&next)
 	}
 }

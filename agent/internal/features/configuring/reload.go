@@ -16,6 +16,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/internal/decide/ownership"
@@ -173,7 +174,7 @@ func (f *Feature) changeRoleUnits(ctx context.Context, now, next config.Config) 
 }
 
 func (f *Feature) stopRemoved(ctx context.Context, units []string) error {
-	if units = slices.DeleteFunc(slices.Clone(units), f.runsInOtherGroup); len(units) == 0 {
+	if units = lists.Without(units, f.runsInOtherGroup); len(units) == 0 {
 		return nil
 	}
 	stopping, hasEnded := context.WithCancel(ctx)

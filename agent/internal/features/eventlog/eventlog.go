@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/plaintext"
 	"github.com/cssc-ha/cssc/internal/explain/eventlog"
 	"github.com/cssc-ha/cssc/internal/port"
@@ -175,7 +176,7 @@ func (f *Feature) handle(ctx context.Context, _ levels.NodeID, request peer.List
 	written = slices.DeleteFunc(written, func(document string) bool { return slices.Contains(unwritten, document) })
 	documents := slices.Concat(unwritten, written)
 	if request.Limit > 0 {
-		documents = documents[:min(len(documents), request.Limit)]
+		documents = lists.Head(documents, request.Limit)
 	}
 
 	return logResponse{peer.Fitting(documents, `{"entries":[]}`)}, nil

@@ -115,7 +115,7 @@ func (p *holderPart) noteEvent(event election.Event, err error) bool {
 	return p.pendingSince != 0 && !isTick
 }
 
-func (p *holderPart) deadline() levels.Instant { return timers.If(p.stepAt != 0, p.stepAt) }
+func (p *holderPart) deadline() levels.Instant { return timers.IfSet(p.stepAt) }
 
 // follow steps the machine and performs its plan.
 func (p *holderPart) follow(now levels.Instant) {

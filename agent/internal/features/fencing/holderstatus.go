@@ -63,7 +63,7 @@ func (p *holderPart) waitProblem() levels.Problem {
 	waits := p.plan.Waits
 	text := fmt.Sprintf("%s is elected, and starts nothing until the master's services have stopped on %s (require_stopped)",
 		p.situation.Self.Node, problems.Names(waitNodes(waits)))
-	facts := lists.Map(waits[:min(len(waits), maxDescribedWaits)], p.describeWait)
+	facts := lists.Map(lists.Head(waits, maxDescribedWaits), p.describeWait)
 	text += ": " + strings.Join(facts, "; ")
 	silent := p.silentWaits(waits)
 	if len(silent) == 0 {
@@ -108,7 +108,7 @@ func (p *holderPart) describeWait(wait holder.Wait) string {
 
 // silentWaits returns the waits that an operator's statement can end.
 func (p *holderPart) silentWaits(waits []holder.Wait) []holder.Wait {
-	return slices.DeleteFunc(slices.Clone(waits), p.isAlive)
+	return lists.Without(waits, p.isAlive)
 }
 
 // isAlive reports whether the machine for which this master waits is known to have power.

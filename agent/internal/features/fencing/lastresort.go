@@ -35,7 +35,7 @@ func (p *lastResortPart) follow(now levels.Instant) {
 	}
 }
 
-func (p *lastResortPart) deadline() levels.Instant { return timers.If(p.startAt != 0, p.startAt) }
+func (p *lastResortPart) deadline() levels.Instant { return timers.IfSet(p.startAt) }
 
 func (p *lastResortPart) hold() mastership.Hold {
 	if p.startAt == 0 {

@@ -7,6 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -87,7 +88,7 @@ func (p *riskPart) inspect(ctx context.Context, last inspection, next *inspectio
 	if next.config == last.config {
 		next.inside = slices.Clone(last.inside)
 	}
-	next.risks = slices.DeleteFunc(slices.Clone(next.risks), func(risk serviceunit.StopRisk) bool {
+	next.risks = lists.Without(next.risks, func(risk serviceunit.StopRisk) bool {
 		if isMaster && risk.Unit != "" && !slices.Contains(next.inside, risk.Unit) && p.Work.KeepsProcess(ctx, risk.Unit) {
 			next.inside = append(next.inside, risk.Unit)
 		}

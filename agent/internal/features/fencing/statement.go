@@ -72,7 +72,7 @@ func (p *holderPart) confirmOff(request confirmOffRequest) (wasWaiting bool, _ e
 	if len(p.plan.Waits) == 0 {
 		return false, nil
 	}
-	off := slices.DeleteFunc(slices.Clone(request.Nodes), func(node election.NodeID) bool {
+	off := lists.Without(request.Nodes, func(node election.NodeID) bool {
 		return !slices.Contains(waitNodes(p.plan.Waits), levels.NodeID(node))
 	})
 	if len(off) == 0 {

@@ -105,7 +105,7 @@ func (w *watchdogPart) report(request watchdog.Request, state watchdog.State, er
 }
 
 func (w *watchdogPart) deadline() levels.Instant {
-	return min(timers.If(w.checkAt != 0 && w.outstanding == 0, w.checkAt), timers.If(w.stableAt != 0, w.stableAt))
+	return min(timers.If(w.checkAt != 0 && w.outstanding == 0, w.checkAt), timers.IfSet(w.stableAt))
 }
 
 // follow sends the guard a new configuration or term, and repeats the last request in time.

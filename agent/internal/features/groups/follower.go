@@ -88,7 +88,7 @@ func (p *follower) hold() mastership.Hold {
 func (p *follower) askAt() levels.Instant { return timers.If(p.isDue && !p.isAsking, p.retryAt) }
 
 func (p *follower) deadline() levels.Instant {
-	return min(p.askAt(), timers.If(p.listenUntil != 0, p.listenUntil), timers.If(p.stall.Due()))
+	return min(p.askAt(), timers.IfSet(p.listenUntil), timers.If(p.stall.Due()))
 }
 
 // listen counts from the time at which the group has the node table of the cluster.

@@ -151,7 +151,7 @@ func (p *admissionPart) silentNodes() []config.Node {
 		return (node.Vote || node.Eligible || p.View.Master == "") && slices.Contains(unheard, node.Name)
 	})
 
-	return silent[:min(len(silent), maxAdmissionQuestions)]
+	return lists.Head(silent, maxAdmissionQuestions)
 }
 
 func rejecters(asked []config.Node, answers []error) (names []levels.NodeID) {

@@ -85,7 +85,7 @@ func (p *formerPart) start() {
 
 func (p *formerPart) deadline() levels.Instant {
 	end := p.machine().RemovedWaitEnd()
-	at := timers.If(end != 0, levels.Instant(end))
+	at := timers.IfSet(levels.Instant(end))
 	for _, node := range p.machine().Removed() {
 		at = min(at, p.askAt[node])
 	}

@@ -213,7 +213,7 @@ type unconfirmedError struct{ reasons []string }
 
 // Error names the nodes.
 func (e *unconfirmedError) Error() string {
-	text := "not every node of the node table has confirmed: " + strings.Join(e.reasons[:min(len(e.reasons), maxNamedNodes)], "; ")
+	text := "not every node of the node table has confirmed: " + strings.Join(lists.Head(e.reasons, maxNamedNodes), "; ")
 	if more := len(e.reasons) - maxNamedNodes; more > 0 {
 		text += fmt.Sprintf("; and %d more", more)
 	}

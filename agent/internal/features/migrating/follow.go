@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -119,7 +120,7 @@ func (w *follower) isUndoneElsewhere(ctx context.Context, record *migration.Reco
 }
 
 func (w *follower) othersOf(record *migration.Record) []levels.NodeID {
-	return slices.DeleteFunc(slices.Clone(record.Nodes), func(node levels.NodeID) bool { return node == w.Self() })
+	return lists.Without(record.Nodes, func(node levels.NodeID) bool { return node == w.Self() })
 }
 
 // pass decides and acts once. The next pass repeats what has failed.

@@ -56,7 +56,7 @@ func (c *clusterOpsPart) start() {
 }
 
 func (c *clusterOpsPart) deadline() levels.Instant {
-	return min(timers.If(c.wake != 0, c.wake), timers.If(c.abortAt != 0, c.abortAt), c.refreshDeadline())
+	return min(timers.IfSet(c.wake), timers.IfSet(c.abortAt), c.refreshDeadline())
 }
 
 func (f *Feature) followClusterOps(now levels.Instant) {

@@ -186,7 +186,7 @@ func (p *patchPart) follow(now levels.Instant) {
 	}
 }
 
-func (p *patchPart) deadline() levels.Instant { return timers.If(p.decideAt != 0, p.decideAt) }
+func (p *patchPart) deadline() levels.Instant { return timers.IfSet(p.decideAt) }
 
 // hold blocks nothing, because the lock does. It tells the other nodes.
 func (p *patchPart) hold() (hold mastership.Hold) {

@@ -40,7 +40,7 @@ func (p *presencePart) observe(nodes []clusterops.Node) {
 	}
 }
 
-func (p *presencePart) deadline() levels.Instant { return timers.If(p.checkAt != 0, p.checkAt) }
+func (p *presencePart) deadline() levels.Instant { return timers.IfSet(p.checkAt) }
 
 // recordPresence also notices that the owner of the permit has fallen silent, which is no event.
 func (f *Feature) recordPresence(now levels.Instant) {

@@ -93,7 +93,7 @@ func recoveryPeers(cluster *roster.Cluster) (peers []recovery.Peer) {
 			continue
 		}
 		obstacles := cluster.Takeover.Obstacles(node.NodeView, takeover.Evidence{}).For(takeover.Forced)
-		besideFile := slices.DeleteFunc(slices.Clone(obstacles), func(o takeover.Obstacle) bool { return o.Kind == levels.ProblemConfigDiffers })
+		besideFile := lists.Without(obstacles, func(o takeover.Obstacle) bool { return o.Kind == levels.ProblemConfigDiffers })
 		other := recovery.Peer{
 			Node: node.Node, CanTakeOver: len(obstacles) == 0 && node.Answers(), IsPreferred: i < self, Standing: node.Gossip.Standing,
 			IsLastResort:   obstacles.IsOnly(levels.ProblemConfigDiffers),
@@ -188,7 +188,7 @@ func (r *recoveryPart) describeOnlyCopy(report *host.Report) {
 
 // describeSilentPeer tells the operator what to do if the master has no carrier, and cannot reach the only node that could take over.
 func (r *recoveryPart) describeSilentPeer(report *host.Report) {
-	others := slices.DeleteFunc(slices.Clone(report.Nodes), func(n levels.NodeView) bool { return n.Node == report.Node || !n.Eligible })
+	others := lists.Without(report.Nodes, func(n levels.NodeView) bool { return n.Node == report.Node || !n.Eligible })
 	lacksCarrier := reach.IsCutOff(report.Checks, clientnet.Carrier)
 	isStuck := report.Role == levels.RoleMaster && lacksCarrier && !report.Recovery.LetsGo && r.Election.HasLease()
 	if !isStuck || len(others) != 1 || others[0].Alive {

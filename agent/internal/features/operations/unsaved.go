@@ -33,7 +33,7 @@ type unsavedPart struct {
 	isMasterUnsaved bool
 }
 
-func (u *unsavedPart) deadline() levels.Instant { return timers.If(u.moveAt != 0, u.moveAt) }
+func (u *unsavedPart) deadline() levels.Instant { return timers.IfSet(u.moveAt) }
 
 func (u *unsavedPart) follow(now levels.Instant) {
 	u.followMaster()

@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/decide/mastership"
 	"github.com/cssc-ha/cssc/levels"
@@ -330,7 +331,7 @@ func (p *inSyncPart) markNodes(nodes []levels.NodeView) {
 		node.OutOfSync = stored.InSync.Lacking(node.Node, identityOf)
 		if committed != nil && committed != stored && p.Election.HasLease() && !node.Self {
 			all := slices.Concat(node.OutOfSync, committed.InSync.Lacking(node.Node, identityOf))
-			node.OutOfSync = slices.Compact(slices.Sorted(slices.Values(all)))
+			node.OutOfSync = lists.Union(all)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func (p *clientPart) selectTesters() []levels.NodeView {
 		}
 	}
 
-	return slices.Concat(eligible, others)[:min(len(eligible)+len(others), maxTesters)]
+	return lists.Head(slices.Concat(eligible, others), maxTesters)
 }
 
 // portsRound is the task that collects the tests of one round.
@@ -197,7 +197,7 @@ func missesNeighbors(r clientnet.Reading) bool {
 
 // admitTest returns the ports of a request that this node tests. On a witness it keeps the checker from exiting before the next round.
 func (p *clientPart) admitTest(request portsRequest) []clientPort {
-	ports := slices.DeleteFunc(slices.Clone(p.ports), func(port clientPort) bool { return !slices.Contains(request.Targets, port.target) })
+	ports := lists.Without(p.ports, func(port clientPort) bool { return !slices.Contains(request.Targets, port.target) })
 	if len(ports) == 0 || !checker.IsInService(p.Units) {
 		return nil
 	}

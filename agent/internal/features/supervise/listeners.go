@@ -54,7 +54,7 @@ func (p *listenerPart) follow(now levels.Instant) {
 		return
 	}
 	stopped := p.strays.candidates()
-	checks := slices.DeleteFunc(slices.Clone(p.Config().Checks), func(check config.HealthCheck) bool {
+	checks := lists.Without(p.Config().Checks, func(check config.HealthCheck) bool {
 		target, isProbed := checkwire.ProbedPort(check)
 
 		return !isProbed || !target.Addr().IsLoopback() || !slices.Contains(stopped, check.Unit)

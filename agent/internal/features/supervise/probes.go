@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/unitwork"
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -97,7 +98,7 @@ func (p *probePart) schedule() {
 
 // roleResources returns the resources that only one node may run. A resource of all nodes is never a stray, and waits for no other node.
 func (p *probePart) roleResources() []config.Resource {
-	return slices.DeleteFunc(slices.Clone(p.Config().Resources), config.Resource.IsOfAllNodes)
+	return lists.Without(p.Config().Resources, config.Resource.IsOfAllNodes)
 }
 
 func hasResource(resources []config.Resource, name string) bool {

@@ -46,7 +46,7 @@ func riseTime(c *config.Config, name string) time.Duration {
 	return 0
 }
 
-func (p *checkPart) doubtDeadline() levels.Instant { return timers.If(p.doubtEnd != 0, p.doubtEnd) }
+func (p *checkPart) doubtDeadline() levels.Instant { return timers.IfSet(p.doubtEnd) }
 
 // pushBeforePause queues the verdicts ahead of the end of a pause, at which the levels act on those that they have.
 func (p *checkPart) pushBeforePause(checks machine.ChecksObserved) {

@@ -70,7 +70,7 @@ func (s *strayPart) apply(result *resync.Query, isChanging bool) {
 		found = slices.Sorted(maps.Keys(result.Active))
 	}
 	if s.Role.IsCertain() && s.Config().Mastership.Stray == "stop" {
-		stop = slices.DeleteFunc(slices.Clone(found), func(unit string) bool { return !result.Active[unit] })
+		stop = lists.Without(found, func(unit string) bool { return !result.Active[unit] })
 	}
 	s.found = found
 	s.Problems.ApplyStrays(found, stop)

@@ -36,7 +36,7 @@ func addSplits(h *host.Host) {
 }
 
 func (s *splits) deadline() levels.Instant {
-	return min(s.writer.Deadline(s.unwritten.Node != ""), timers.If(s.shownUntil != 0, s.shownUntil))
+	return min(s.writer.Deadline(s.unwritten.Node != ""), timers.IfSet(s.shownUntil))
 }
 
 func (s *splits) follow(now levels.Instant) {

@@ -25,7 +25,7 @@ type gossipLink struct {
 // connect opens the connection to the other nodes, and answers their requests until the loop ends. A node that is alone does so only to
 // tell those that it has removed, and serves even if that fails.
 func (l *loop) connect(c config.Config, vote *election.State) error {
-	l.gossip.peers = (noPeers{})
+	l.gossip.peers = noPeers{}
 	if len(c.Nodes) == 0 || c.ClusterOfOne() && !hasFormerNodes(vote) {
 		return nil
 	}

@@ -144,12 +144,10 @@ func (s *Status) ReplicationOf(component string) *ReplicationView {
 }
 
 // OwnCopies returns the components whose copy on this node has that freshness.
-func (s *Status) OwnCopies(freshness Freshness) (components []string) {
-	for _, view := range s.Replication {
-		if slices.ContainsFunc(view.Replicas, func(r ReplicaView) bool { return r.Node == s.Node && r.Freshness == freshness }) {
-			components = append(components, view.Component)
-		}
-	}
+func (s *Status) OwnCopies(freshness Freshness) []string {
+	isOwn := func(r ReplicaView) bool { return r.Node == s.Node && r.Freshness == freshness }
 
-	return components
+	return lists.FilterMap(s.Replication, func(view ReplicationView) (string, bool) {
+		return view.Component, slices.ContainsFunc(view.Replicas, isOwn)
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // Severity says how urgent a problem is.
@@ -99,11 +100,7 @@ func ObstaclesOf(err error) []Problem {
 func plainObstacle(text string) Problem {
 	obstacle := NewProblem(ProblemOther, text)
 	obstacle.Forceable = strings.Contains(text, "--force")
-	for _, command := range advice.PlainRemedies() {
-		if strings.Contains(text, command) {
-			obstacle.Commands = append(obstacle.Commands, command)
-		}
-	}
+	obstacle.Commands = lists.Filter(advice.PlainRemedies(), func(command string) bool { return strings.Contains(text, command) })
 
 	return obstacle
 }

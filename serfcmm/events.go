@@ -84,7 +84,7 @@ func (n *Node) recordOwners(members []serf.Member) {
 	table := n.table.Load()
 	for i := range members {
 		member := &members[i]
-		name := levels.NodeID(members[i].Name)
+		name := levels.NodeID(member.Name)
 		origin := originOf(member)
 		if member.Status == serf.StatusAlive && origin != (wire.Origin{}) && table.admits(name, member.Addr, member.Port) == nil {
 			n.nameOwners.locate(name, origin)

@@ -112,7 +112,7 @@ func (n *Node) joinSome(ctx context.Context, s *session, nodes []levels.NodeID) 
 // sent an election message: if only a few are missing, the latest ones; of many, the second, so that not all new nodes join
 // through the same ones.
 func (n *Node) selectJoins(missing []levels.NodeID) []levels.NodeID {
-	rand.Shuffle(len(missing), func(i, j int) { missing[i], missing[j] = missing[j], missing[i] })
+	shuffle(missing)
 	seen := make(map[levels.NodeID]time.Time, len(missing))
 	for _, id := range missing {
 		seen[id] = n.nameOwners.lastSeen(id)
@@ -147,7 +147,7 @@ func (n *Node) newRepetition() *rejoinTimer {
 // must first learn. Otherwise a late leave of the previous session would win over the join of this one.
 func (n *Node) rejoin(s *session, repeat *rejoinTimer) {
 	members := s.serf.Members()
-	rand.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
+	shuffle(members)
 	for i := range members {
 		if name := levels.NodeID(members[i].Name); name != n.options.Self && members[i].Status == serf.StatusAlive {
 			n.joinVia(s, name)
@@ -243,4 +243,8 @@ func (n *Node) loadAddresses() map[levels.NodeID]netip.AddrPort {
 	}
 
 	return last
+}
+
+func shuffle[T any](list []T) {
+	rand.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 }

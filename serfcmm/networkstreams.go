@@ -78,7 +78,7 @@ func (r *routes) dial(peer *peerPaths, order []int, timeout time.Duration) diale
 			}()
 		}
 		order = order[count:]
-		open = open + count
+		open += count
 	}
 	defer func() { go closeLateStreams(results, open) }()
 	fallback := time.NewTimer(fallbackDelay)

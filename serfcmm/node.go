@@ -370,7 +370,7 @@ func (n *Node) GossipStates() []levels.GossipState {
 	return all
 }
 
-// a minute.
+// TypedProblems returns the current problems, sorted by their texts. A single event stays in the list for a minute.
 func (n *Node) TypedProblems() []levels.Problem { return n.problems.list() }
 
 // Stats returns the message counters.

@@ -92,7 +92,7 @@ func (p *peerPaths) receive(network int, hash uint64, now time.Time) (isNew bool
 			if way.missed == 0 {
 				way.firstMissed = now
 			}
-			way.missed = way.missed + 1
+			way.missed++
 			way.lastMissed = now
 		}
 	}

@@ -2,7 +2,6 @@ package serfcmm
 
 import (
 	"context"
-	"math/rand/v2"
 	"net"
 	"slices"
 	"time"
@@ -65,7 +64,7 @@ func (s *session) ping(self levels.NodeID, most int) int {
 	members := slices.DeleteFunc(s.serf.Members(), func(m serf.Member) bool {
 		return m.Status != serf.StatusAlive || m.Name == string(self)
 	})
-	rand.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
+	shuffle(members)
 	members = lists.Head(members, most)
 	for i := range members {
 		go func() { // it ends after the probe timeout

@@ -7,9 +7,9 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/plaintext"
 	"github.com/cssc-ha/cssc/internal/linux/ifaddr"
 	"github.com/cssc-ha/cssc/levels"
@@ -69,12 +69,11 @@ func (o *Options) newTable(ctx context.Context, peers []Peer, last map[levels.No
 		address netip.AddrPort
 		err     error
 	}
-	all := make([]result, len(peers))
-	var lookups sync.WaitGroup
-	for i, peer := range peers {
-		lookups.Go(func() { all[i].address, all[i].err = lookUp(ctx, peer, o.Resolve, last[peer.Name]) })
-	}
-	lookups.Wait()
+	all := async.MapParallel(peers, len(peers), func(peer Peer) result {
+		address, err := lookUp(ctx, peer, o.Resolve, last[peer.Name])
+
+		return result{address, err}
+	})
 	t := emptyTable(peers)
 	var problems []string
 	for i, peer := range peers {

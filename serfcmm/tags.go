@@ -99,9 +99,7 @@ func tagsOf(state levels.GossipState, origin wire.Origin) (map[string]string, er
 		s.Unproven = false
 		tags[tagStanding] = standingTag(state.Standing)
 	}
-	if state.SilentPaths != "" {
-		addSilentPaths(tags, state.SilentPaths)
-	}
+	addSilentPaths(tags, state.SilentPaths)
 	addFindings(tags, state.Findings)
 	if state.Faults != "" {
 		tags[tagFaults] = string(state.Faults[:min(len(state.Faults), roomForFaults(tags))])

@@ -12,6 +12,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/linux/ifaddr"
 )
 
@@ -43,14 +44,12 @@ func FindAll(ips []netip.Addr) ([]Entry, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the addresses of this node: %w", err)
 	}
-	var found []Entry
-	for _, one := range all {
-		if other, ok := netip.AddrFromSlice(one.IP); ok && slices.Contains(ips, other.Unmap()) {
-			found = append(found, Entry{one})
-		}
-	}
 
-	return found, nil
+	return lists.FilterMap(all, func(one netlink.Addr) (Entry, bool) {
+		other, ok := netip.AddrFromSlice(one.IP)
+
+		return Entry{one}, ok && slices.Contains(ips, other.Unmap())
+	}), nil
 }
 
 // Family returns the address family for netlink.

@@ -52,8 +52,8 @@ func Replication(
 }
 
 func reportOn(node levels.NodeID, reports []levels.ReplicaReport) levels.ReplicaReport {
-	if i := slices.IndexFunc(reports, func(r levels.ReplicaReport) bool { return r.Node == node }); i >= 0 {
-		return reports[i]
+	if report, ok := lists.Find(reports, func(r levels.ReplicaReport) bool { return r.Node == node }); ok {
+		return report
 	}
 
 	return levels.ReplicaReport{Node: node, LagBytes: levels.LagUnknown}

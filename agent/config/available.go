@@ -38,7 +38,7 @@ var floatingAddress = regexp.MustCompile(`(?i)(float(ing)?|failover|elastic|rese
 
 // MayWrite reports whether the resource may write data itself.
 func (r Resource) MayWrite() bool {
-	kind := r.Agent[strings.LastIndexByte(r.Agent, ':')+1:]
+	kind := r.Kind()
 
 	return r.MayHoldData() && !slices.Contains(strings.Fields(dataFreeAgents), kind) && !floatingAddress.MatchString(kind)
 }

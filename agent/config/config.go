@@ -79,14 +79,14 @@ func (c Config) WithVoters(before Config, votes func(levels.NodeID) bool) Config
 	}
 	c.Nodes = slices.Clone(c.Nodes)
 	for _, node := range before.Nodes {
-		if votes(node.Name) && !slices.ContainsFunc(c.NodesAndWitness(), func(n Node) bool { return n.Name == node.Name }) {
+		if votes(node.Name) && nodeIndex(c.NodesAndWitness(), node.Name) < 0 {
 			node.Eligible = false
 			node.Vote = true
 			node.Unlisted = true
 			c.Nodes = append(c.Nodes, node)
 		}
 	}
-	isNode := slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Name == before.Witness.Name })
+	isNode := nodeIndex(c.Nodes, before.Witness.Name) >= 0
 	if c.Witness.Name == "" && before.Witness.Name != "" && votes(before.Witness.Name) && !isNode {
 		c.Witness = before.Witness
 		c.Witness.Unlisted = true

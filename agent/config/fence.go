@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/lists"
-	"github.com/cssc-ha/cssc/internal/base/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -187,7 +186,7 @@ func readFenceOptions(t *table, entry *Fence) {
 // checkFenceOption returns an error if an option cannot be a line of an agent's input.
 func checkFenceOption(name, value string) error {
 	switch {
-	case name == "" || strings.ContainsFunc(name, func(c rune) bool { return !tomltext.IsBare(c) }):
+	case !isBareName(name):
 		return errors.New("an option name may contain only letters, digits, '_' and '-'")
 	case slices.Contains([]string{"action", "option", "help", "version"}, name): // with the last two, an agent exits with status 0
 		return fmt.Errorf("%s selects what the agent does, which cssc decides; remove it", name)
@@ -204,7 +203,7 @@ func (r *reader) checkFences() {
 	var slowest time.Duration
 	for i, fence := range c.Fences {
 		slowest = max(slowest, c.FenceTime(fence.Node))
-		if !slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Name == fence.Node }) {
+		if nodeIndex(c.Nodes, fence.Node) < 0 {
 			r.relation(r.fences[i], r.fences[i].Key, "no [[node]] has the name %q; correct it, or remove this [[fence]] entry", fence.Node)
 		}
 		r.checkSharedDevice(i)

@@ -81,7 +81,7 @@ func validHost(host string) bool {
 		return false
 	}
 	for label := range strings.SplitSeq(strings.TrimSuffix(host, "."), ".") {
-		if label == "" || len(label) > 63 || label[0] == '-' || strings.ContainsFunc(label, func(c rune) bool { return !tomltext.IsBare(c) }) {
+		if !isBareName(label) || len(label) > 63 || label[0] == '-' {
 			return false
 		}
 	}
@@ -94,7 +94,7 @@ func (r *reader) checkNodes() {
 	if len(nodes) == 0 {
 		return
 	}
-	index := slices.IndexFunc(nodes, func(n Node) bool { return n.Name == r.config.Local.Node })
+	index := nodeIndex(nodes, r.config.Local.Node)
 	switch {
 	case index >= 0:
 		r.config.Levels.Eligible = nodes[index].Eligible
@@ -169,4 +169,14 @@ func (r *reader) warn(place Problem, format string, args ...any) {
 	}
 	place.Key = "node"
 	r.warnAt(place, format, args...)
+}
+
+// nodeIndex returns the position of a node in the list, or -1.
+func nodeIndex(nodes []Node, name levels.NodeID) int {
+	return slices.IndexFunc(nodes, func(n Node) bool { return n.Name == name })
+}
+
+// isBareName reports whether a name needs no quotes as a TOML key.
+func isBareName(name string) bool {
+	return name != "" && !strings.ContainsFunc(name, func(c rune) bool { return !tomltext.IsBare(c) })
 }

@@ -63,7 +63,7 @@ func (r Resource) IsOfAllNodes() bool { return r.Role() == RoleAll }
 func (c Config) InstanceOf(r Resource) Resource {
 	if r.IsOfAllNodes() {
 		eligible := lists.Filter(c.Nodes, func(node Node) bool { return node.Eligible })
-		r.Instance = max(0, slices.IndexFunc(eligible, func(node Node) bool { return node.Name == c.Levels.Node }))
+		r.Instance = max(0, nodeIndex(eligible, c.Levels.Node))
 		r.Instances = max(1, len(eligible))
 	}
 
@@ -168,7 +168,7 @@ func (r *reader) parameters(t *table, entry *Resource) {
 // checkParameter returns an error if a parameter cannot be an environment variable.
 func checkParameter(name, value string) error {
 	switch {
-	case name == "" || strings.ContainsFunc(name, func(c rune) bool { return !tomltext.IsBare(c) }):
+	case !isBareName(name):
 		return errors.New("a parameter name may contain only letters, digits, '_' and '-'")
 	case strings.ContainsRune(value, 0):
 		return errors.New("the value contains a NUL character, which cannot be passed to a program")
@@ -189,3 +189,6 @@ func (r *reader) checkResources() {
 // HealthyMonitorStatus begins the STATUS= of a resource's monitor that has no warning. A monitor keeps running through an
 // upgrade of the agent, so the text must stay.
 const HealthyMonitorStatus = "the resource runs, monitored"
+
+// Kind returns the last part of the agent's name, such as "Filesystem".
+func (r Resource) Kind() string { return r.Agent[strings.LastIndexByte(r.Agent, ':')+1:] }

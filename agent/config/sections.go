@@ -144,8 +144,7 @@ func (r *reader) sequence(t *table, sequence levels.Sequence) {
 	if t.integer("levels", 0, int(levels.MaxLevel), &top) {
 		settings.LevelRange.Top = levels.Level(top)
 	}
-	t.duration("timeout", time.Millisecond, maxDuration, &settings.Timeout)
-	t.policy("on_failure", &settings.OnFailure)
+	t.timeoutAndPolicy(&settings.Timeout, &settings.OnFailure)
 	t.sub("level", func(t *table) {
 		unknown := 0
 		for _, key := range sortedKeys(t.values) {
@@ -167,8 +166,7 @@ func (r *reader) sequence(t *table, sequence levels.Sequence) {
 func (r *reader) level(t *table, position levels.Position) {
 	sequence := &r.config.Levels.Sequences[position.Sequence]
 	settings := sequence.Levels[position.Level]
-	t.duration("timeout", time.Millisecond, maxDuration, &settings.Timeout)
-	t.policy("on_failure", &settings.OnFailure)
+	t.timeoutAndPolicy(&settings.Timeout, &settings.OnFailure)
 	if sequence.Levels == nil {
 		sequence.Levels = map[levels.Level]machine.LevelConfig{}
 	}
@@ -181,8 +179,7 @@ func (r *reader) component(t *table) {
 	t.require("name", `every [[component]] needs the name that it registers under`)
 	named := t.text("name", &name)
 	var settings machine.ComponentConfig
-	t.duration("timeout", time.Millisecond, maxDuration, &settings.Timeout)
-	t.policy("on_failure", &settings.OnFailure)
+	t.timeoutAndPolicy(&settings.Timeout, &settings.OnFailure)
 	t.text("unit", &settings.Unit)
 	if settings.Unit != "" && !validUnit(settings.Unit) {
 		t.problem("unit", "%q is not a unit name; want one with its suffix, like %q", settings.Unit, "naming.service")

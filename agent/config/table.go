@@ -219,12 +219,14 @@ func (t *table) duration(key string, lowest, highest time.Duration, into *time.D
 	return false
 }
 
-// policy reads the name of a failure policy.
-func (t *table) policy(key string, into *levels.Policy) {
+// timeoutAndPolicy reads the keys timeout and on_failure.
+func (t *table) timeoutAndPolicy(timeout *time.Duration, policy *levels.Policy) {
+	const key = "on_failure"
+	t.duration("timeout", time.Millisecond, maxDuration, timeout)
 	name := ""
 	t.choice(key, []string{"hold", "abort", "continue", "fence", "retry"}, &name)
 	if name != "" {
-		*into, _ = levels.ParsePolicy(name) // choice has checked it
+		*policy, _ = levels.ParsePolicy(name) // choice has checked it
 		t.recordPlace(key)
 	}
 }

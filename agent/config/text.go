@@ -166,7 +166,7 @@ func shownValue(settings map[string]string, key string) string {
 func nodeChanges(from, to []Node) []string {
 	var lines, before, after []string
 	for _, node := range from {
-		index := slices.IndexFunc(to, func(n Node) bool { return n.Name == node.Name })
+		index := nodeIndex(to, node.Name)
 		if index < 0 {
 			lines = append(lines, fmt.Sprintf("node %s is removed", node.Name))
 
@@ -185,7 +185,7 @@ func nodeChanges(from, to []Node) []string {
 		}
 	}
 	for _, node := range to {
-		if slices.ContainsFunc(from, func(n Node) bool { return n.Name == node.Name }) {
+		if nodeIndex(from, node.Name) >= 0 {
 			after = append(after, string(node.Name))
 		} else {
 			lines = append(lines, fmt.Sprintf("node %s is added: %s, %s", node.Name, orNone(node.AddressesText()), duties(node)))

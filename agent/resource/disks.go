@@ -52,11 +52,6 @@ func StandbyDisks(ctx context.Context, c config.Config, mounts []Mount) (warning
 	return warnings
 }
 
-// sharesDiskWithAllNodes reports whether every node would use a disk that may be shared. require_stopped does not prevent that.
-func sharesDiskWithAllNodes(ctx context.Context, r config.Resource) bool {
-	return r.IsOfAllNodes() && mayShareDisk(ctx, r)
-}
-
 func mayShareDisk(ctx context.Context, r config.Resource) bool {
 	m, isDisk := diskOf(r)
 
@@ -65,7 +60,7 @@ func mayShareDisk(ctx context.Context, r config.Resource) bool {
 
 // diskOf describes the storage of a resource as a mount, if its agent manages any.
 func diskOf(r config.Resource) (_ Mount, isDisk bool) {
-	switch agentKind(r) {
+	switch r.Kind() {
 	case "Filesystem":
 		return Mount{What: r.Parameters["device"], Type: r.Parameters["fstype"], Options: r.Parameters["options"]}, true
 	case "LVM", "LVM-activate", "Raid1", "mdraid", "ZFS":

@@ -12,14 +12,11 @@ import (
 )
 
 func (d *description) missingParameters(r config.Resource) []config.Problem {
-	var problems []config.Problem
-	for _, p := range d.Parameters {
-		if _, given := r.Parameters[p.Name]; !given && p.isRequired() {
-			problems = append(problems, problem(r, "parameters", "%s is missing; %s needs it", p.Name, r.Agent))
-		}
-	}
+	return lists.FilterMap(d.Parameters, func(p Parameter) (config.Problem, bool) {
+		_, given := r.Parameters[p.Name]
 
-	return problems
+		return problem(r, "parameters", "%s is missing; %s needs it", p.Name, r.Agent), !given && p.isRequired()
+	})
 }
 
 func (d *description) unknownParameters(r config.Resource) []config.Problem {

@@ -80,7 +80,7 @@ func (w Work) Risks(ctx context.Context, root string) (risks []serviceunit.StopR
 
 // outsideRisk judges a resource that is no disk.
 func outsideRisk(r config.Resource) (risk serviceunit.StopRisk, isRisk bool) {
-	kind := agentKind(r)
+	kind := r.Kind()
 	_, isDisk := diskOf(r)
 	risk = serviceunit.StopRisk{Subject: "resource " + r.Name, IsCertain: slices.Contains(strings.Fields(guestAgents), kind)}
 	if !risk.IsCertain {
@@ -116,7 +116,7 @@ func (b blockDevices) at(path string) []string {
 
 // of returns the devices of a resource that exist now. A volume group has none until it is active.
 func (b blockDevices) of(r config.Resource) []string {
-	if !strings.HasPrefix(agentKind(r), "LVM") {
+	if !strings.HasPrefix(r.Kind(), "LVM") {
 		return b.at(devicePath(r.Disk()))
 	}
 	volume := regexp.MustCompile("^" + regexp.QuoteMeta(strings.ReplaceAll(r.Disk(), "-", "--")) + "-[^-]")

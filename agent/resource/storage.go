@@ -32,7 +32,7 @@ func (b blockDevices) placeOf(ctx context.Context, r config.Resource) place {
 				found = max(found, b.placeOfDevice(value))
 			}
 		}
-		if path := r.Parameters["config"]; path != "" && agentKind(r) == "VirtualDomain" {
+		if path := r.Parameters["config"]; path != "" && r.Kind() == "VirtualDomain" {
 			found = max(found, b.placeOfDomain(path))
 		}
 		done <- found

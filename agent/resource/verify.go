@@ -24,7 +24,7 @@ func Verify(ctx context.Context, root string, c config.Config) (problems, warnin
 	}
 	known := map[string]*description{}
 	for _, r := range c.Resources {
-		if sharesDiskWithAllNodes(ctx, r) {
+		if r.IsOfAllNodes() && mayShareDisk(ctx, r) { // require_stopped does not prevent that
 			problems = append(problems, problem(r, "role", "if its disk is shared, all nodes would write to it and destroy the data; "+
 				`set role = "master", or exclusive_disk = true if each node has its own disk`))
 		}
@@ -86,7 +86,7 @@ func (d *description) pacemakerTools() []string {
 // warnings names agents that do less than their users may expect, and time limits that do not fit.
 func (d *description) warnings(r config.Resource, c config.Config) []config.Problem {
 	var out []config.Problem
-	if kind := agentKind(r); kind == "sg_persist" || kind == "mpathpersist" {
+	if kind := r.Kind(); kind == "sg_persist" || kind == "mpathpersist" {
 		out = append(out, problem(r, "agent", "%s reserves a disk only when it is promoted, which cssc never does, so it protects nothing; "+
 			"see cssc-safety(7)", r.Agent))
 	} else if _, promotable := d.action("promote", 0); promotable {
@@ -123,6 +123,3 @@ func unitTimeout(c config.Config, sequence levels.Sequence, r config.Resource) t
 	settings := c.Levels.Sequences[sequence]
 	return cmp.Or(c.Levels.Components[r.Unit()].Timeout, settings.Levels[r.Target.Level].Timeout, settings.Timeout)
 }
-
-// agentKind returns the last part of the agent's name, such as "Filesystem".
-func agentKind(r config.Resource) string { return r.Agent[strings.LastIndexByte(r.Agent, ':')+1:] }

@@ -51,8 +51,8 @@ func (s *Store) addHistory(body []byte) error {
 		return err
 	}
 	if s.historySize.known && !s.isHistoryFull() {
-		s.historySize.lines = s.historySize.lines + 1
-		s.historySize.size = s.historySize.size + len(body)
+		s.historySize.lines++
+		s.historySize.size += len(body)
 		err := appendFile(s.historyPath(), appendRecord(nil, body))
 		if err == nil {
 			s.documents.add(body)

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/upgrade"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
@@ -183,9 +184,9 @@ func recordOf(state *election.State, machine string) voteRecord {
 		record.Value = &valueFile{Term: v.Term, Serial: v.Serial, Pause: pauseFile(state.Pause)}
 	}
 	record.Record = &votersFile{Term: state.Record.Term, Version: state.Record.Version}
-	for _, voter := range state.Record.Voters {
-		record.Record.Voters = append(record.Record.Voters, voterFile{ID: HexID(voter.ID), Name: voter.Node, Votes: voter.Votes})
-	}
+	record.Record.Voters = lists.Map(state.Record.Voters, func(voter election.Voter) voterFile {
+		return voterFile{ID: HexID(voter.ID), Name: voter.Node, Votes: voter.Votes}
+	})
 
 	return record
 }

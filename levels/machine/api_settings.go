@@ -115,8 +115,13 @@ func (c *Config) RestartStopLimit(unit string) time.Duration {
 // registrationRange returns the levels at which a component can register. Notifications have those of the master's role.
 func (c *Config) registrationRange(sequence levels.Sequence) levels.LevelRange {
 	if sequence.IsNotification() {
-		return levels.LevelRange{Top: max(c.Sequences[levels.Init].LevelRange.Top, c.Sequences[levels.Promote].LevelRange.Top)}
+		return c.roleRange()
 	}
 
 	return c.Sequences[sequence].LevelRange
+}
+
+// roleRange returns the levels of a role, which init or promote may start.
+func (c *Config) roleRange() levels.LevelRange {
+	return levels.LevelRange{Top: max(c.Sequences[levels.Init].LevelRange.Top, c.Sequences[levels.Promote].LevelRange.Top)}
 }

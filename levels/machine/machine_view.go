@@ -153,10 +153,7 @@ func (m *Machine) runView() *levels.RunView {
 
 // openInvocations returns the open invocations in the order of their tags.
 func (m *Machine) openInvocations() []levels.InvocationView {
-	open := []levels.InvocationView{}
-	for _, call := range m.state.MasterCalls {
-		open = append(open, call.InvocationView)
-	}
+	open := lists.Map(m.state.MasterCalls, func(call MasterCall) levels.InvocationView { return call.InvocationView })
 	run := m.state.Run
 	for i := 0; run != nil && i < len(run.Participants); i++ {
 		participant := &run.Participants[i]

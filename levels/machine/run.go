@@ -308,9 +308,8 @@ func (m *Machine) blankRun(st planStep) *RunState {
 		Sequence: st.sequence, From: st.from, To: st.to, Cause: st.cause,
 		LevelRange:     m.levelRange(st.sequence),
 		InitLevelRange: config.Sequences[levels.Init].LevelRange,
-		RoleLevelRange: levels.LevelRange{Top: max(config.Sequences[levels.Init].LevelRange.Top,
-			config.Sequences[levels.Promote].LevelRange.Top)},
-		LostLease: st.lost,
+		RoleLevelRange: config.roleRange(),
+		LostLease:      st.lost,
 	}
 }
 

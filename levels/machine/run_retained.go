@@ -1,8 +1,10 @@
 package machine
 
 import (
+	"maps"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -47,15 +49,7 @@ func (m *Machine) notKept(target levels.Target) []string {
 
 // RestartedOnDemote returns the units with ComponentConfig.RestartOnDemote, sorted.
 func (c *Config) RestartedOnDemote() []string {
-	var units []string
-	for name, component := range c.Components {
-		if component.RestartOnDemote {
-			units = append(units, name)
-		}
-	}
-	slices.Sort(units)
-
-	return units
+	return lists.Filter(slices.Sorted(maps.Keys(c.Components)), func(name string) bool { return c.Components[name].RestartOnDemote })
 }
 
 // retainedStopStages stops the retained units at the start of a run to a role that does not want

@@ -245,7 +245,7 @@ func participantRow(since func(time.Time) time.Duration, run Run, p levels.Parti
 	r := row{begin: since(run.At(p.Started)), end: since(run.At(ended)), style: barStyle(p), label: p.Name}
 	if p.Started == 0 {
 		r.begin = since(run.end())
-		r.end = since(run.end())
+		r.end = r.begin
 		took = 0
 	}
 	if p.Stop {

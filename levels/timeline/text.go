@@ -52,7 +52,7 @@ type textChart struct {
 func (c Chart) longestLabel() int {
 	longest := 0
 	for _, r := range c.allRows() {
-		longest = max(longest, runes(r.markedLabel()))
+		longest = max(longest, len([]rune(r.markedLabel())))
 	}
 
 	return longest
@@ -146,8 +146,6 @@ func (t *textChart) eighths(at time.Duration) int {
 
 	return int(float64(8*t.bars) * float64(min(max(at, 0), t.total)) / float64(t.total))
 }
-
-func runes(text string) int { return len([]rune(text)) }
 
 // pad cuts or fills the text to the given number of columns.
 func pad(text string, columns int) string {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -23,12 +24,7 @@ import (
 func DataOrders(c *config.Config, attached map[levels.Target][]string) (orders []checkwire.DataOrder) {
 	roles := rolesOf(c, attached)
 	var common checkwire.DataOrder
-	for unit := range roles {
-		if !strings.HasPrefix(unit, names.UnitPrefix) {
-			common.Others = append(common.Others, unit)
-		}
-	}
-	slices.Sort(common.Others)
+	common.Others = lists.Filter(slices.Sorted(maps.Keys(roles)), func(unit string) bool { return !strings.HasPrefix(unit, names.UnitPrefix) })
 	ofMaster := lists.Filter(common.Others, func(unit string) bool { return slices.Equal(roles[unit], []string{levels.RoleMaster.String()}) })
 	common.Folders = lists.FilterMap(ofMaster, localdata.MountFolder)
 	for _, r := range c.Resources {

@@ -110,7 +110,7 @@ func (h *health) noteTest(now levels.Instant, took time.Duration, isProbe bool) 
 	case h.saveLimit == 0 || took <= h.saveLimit:
 		h.slowTests = 0
 	case h.slowTests < minSlowTests:
-		h.slowTests = h.slowTests + 1
+		h.slowTests++
 		h.slowTime = took
 	}
 	if isProbe {

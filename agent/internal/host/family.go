@@ -157,3 +157,10 @@ func (h *Host) Wake() { async.Wake(h.Woken) }
 func (h *Host) Wanted() (_ *config.Config, isListed bool) {
 	return h.Family.Cluster.Config().OfGroup(h.Group)
 }
+
+// WithGroups returns this host, followed by those of the named groups that have a status.
+func (h *Host) WithGroups() []*Host {
+	named := lists.FilterMap(h.Family.Members(), func(m Member) (*Host, bool) { return m.Host, m.Status() != nil })
+
+	return append([]*Host{h}, named...)
+}

@@ -160,7 +160,7 @@ func (t *Tracker) NoteSent(now election.Instant, c *config.Config, message *elec
 		p.unanswered = 0
 		p.firstAskedAt = now
 	}
-	p.unanswered = p.unanswered + 1
+	p.unanswered++
 	p.askedAt = now
 
 	return hasChanged

@@ -305,7 +305,7 @@ func (u *Units) runUnitTask(
 
 // TaskTimeout ends a task about which systemd has said nothing for that long. The machine ends hung participants itself.
 func (u *Units) TaskTimeout() time.Duration {
-	longest := time.Duration(0)
+	var longest time.Duration
 	c := u.Config()
 	for _, sequence := range levels.Sequences() {
 		settings := c.Levels.Sequences[sequence]
@@ -367,10 +367,7 @@ const CallKill = "kill"
 // InStartOrder sorts resources by their levels. Within a level, the resources of all nodes precede a role's.
 func InStartOrder(resources []config.Resource) []config.Resource {
 	rank := func(r config.Resource) int {
-		level := int(r.Target.Level)
-		if r.Target.Level == levels.Last {
-			level = int(levels.MaxLevel) + 1
-		}
+		level := r.Target.Level.Rank()
 		if r.IsOfAllNodes() {
 			return 2 * level
 		}

@@ -109,8 +109,9 @@ func (m *Machine) Verdict(knowsMaster, hasLostVote bool) Verdict {
 // List sets the other nodes of the table.
 func (m *Machine) List(nodes []string) {
 	m.listed = nodes
-	m.confirmedBy = without(m.confirmedBy, func(node string) bool { return !slices.Contains(nodes, node) })
-	m.rejections = without(m.rejections, func(r rejection) bool { return !slices.Contains(nodes, r.by) })
+	// Copies of the machine may share its lists, so none is changed in place.
+	m.confirmedBy = lists.Without(m.confirmedBy, func(node string) bool { return !slices.Contains(nodes, node) })
+	m.rejections = lists.Without(m.rejections, func(r rejection) bool { return !slices.Contains(nodes, r.by) })
 }
 
 // Inquire makes a sole voter wait for new reports, for the timeout or inquiryLeases, whichever is longer. It is false on other nodes.
@@ -202,9 +203,4 @@ func (m *Machine) Return() {
 func (m *Machine) Forget() {
 	m.marks = Marks{}
 	m.removed = removedNodes{}
-}
-
-// without leaves the list as it is, because a copy of the machine may share it.
-func without[T any](list []T, isDropped func(T) bool) []T {
-	return lists.Without(list, isDropped)
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"hash/fnv"
 	"slices"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // A listed node that runs and does not admit this one may belong to a cluster that has continued without it. So a node that has known no
@@ -68,7 +70,7 @@ func (m *Machine) Reject(self Self, a Answer) (mustYield bool) {
 }
 
 func (m *Machine) dropRejection(by string) {
-	m.rejections = without(m.rejections, func(r rejection) bool { return r.by == by })
+	m.rejections = lists.Without(m.rejections, func(r rejection) bool { return r.by == by })
 }
 
 // continues reports whether the record is a newer one of the same cluster, or of one that an operator may have founded in its place.

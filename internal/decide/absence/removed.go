@@ -3,6 +3,8 @@ package absence
 import (
 	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // A removed node still lists this one, so an operator can truly state there that this one is off. The election does not hear such a
@@ -67,7 +69,7 @@ func (m *Machine) HearRemoved(now time.Duration, a Answer) {
 			m.marks.TakeoverTerm = a.Record.Term
 		}
 	default:
-		r.open = without(r.open, func(node string) bool { return node == a.By })
+		r.open = lists.Without(r.open, func(node string) bool { return node == a.By })
 		if isHeir {
 			m.marks.TakenOverBy = ""
 			m.marks.TakeoverTerm = 0

@@ -1,6 +1,7 @@
 package agreed
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -41,9 +42,7 @@ func (s *State) BeginPause(next Pause, over uint64, ended Operation) error {
 	}
 	if s.IsPaused() && s.Pause.ID != over {
 		next.Since = s.Pause.Since
-		if next.Reason == "" {
-			next.Reason = s.Pause.Reason
-		}
+		next.Reason = cmp.Or(next.Reason, s.Pause.Reason)
 	}
 	s.Pause = next
 

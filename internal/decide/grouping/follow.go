@@ -140,7 +140,7 @@ func Hold(m Machine, i Instance) (hold mastership.Hold) {
 		hold.Problem = levels.NewProblem(levels.ProblemOtherCluster, levels.TakesNoRole+"the cluster has gone on without it")
 	}
 	if m.IsLocked && i.State == levels.StateInitializing || m.IsReplaced {
-		hold.Blocks = hold.Blocks | mastership.Serve
+		hold.Blocks |= mastership.Serve
 		hold.Keeps = mastership.KeepsNothing
 	}
 

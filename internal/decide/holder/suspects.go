@@ -1,6 +1,7 @@
 package holder
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -46,10 +47,7 @@ func (m *Machine) entries(s *Situation) []Entry {
 	}
 	isTrusted := s.Stored.Node == "" && s.TrustsMissingEntry
 	if s.IsRequired && (s.Stored.Node == "" || s.Stored.Term <= m.foundedIn) && !isTrusted {
-		term := m.foundedIn
-		if term == 0 {
-			term = s.Self.Term - 1
-		}
+		term := cmp.Or(m.foundedIn, s.Self.Term-1)
 		for _, node := range s.Eligible {
 			if node != s.Self.Node && node != s.Stored.Node {
 				list = append(list, Entry{Node: node, Term: term})

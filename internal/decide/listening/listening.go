@@ -54,7 +54,7 @@ func (s *Server) Listens(now time.Duration, processes Processes) {
 // Closed records a look at which it had none.
 func (s *Server) Closed(processes Processes) {
 	s.now = processes
-	s.closedFor = s.closedFor + 1
+	s.closedFor++
 }
 
 // HasServed reports whether the unit has been a server after that time.

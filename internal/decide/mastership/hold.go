@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -81,11 +82,9 @@ func (holds Holds) Block(step Steps) bool { return holds.blocked()&step != 0 }
 
 // StartDelay says why an elected node does not start the role, or is empty.
 func (holds Holds) StartDelay() string {
-	if at := slices.IndexFunc(holds, func(hold Hold) bool { return hold.Blocks&Start != 0 }); at >= 0 {
-		return cmp.Or(holds[at].Problem.Text, holds[at].Wait)
-	}
+	hold, _ := lists.Find(holds, func(hold Hold) bool { return hold.Blocks&Start != 0 })
 
-	return ""
+	return cmp.Or(hold.Problem.Text, hold.Wait)
 }
 
 // BarsTakeover reports whether a node that shows a problem of this kind does not take over from a master. Of a hold, only the problem

@@ -97,7 +97,7 @@ func (r Removal) effect(status *levels.Status) (e effect) {
 		case !node.Vote:
 		case node.Alive && slices.Contains(r.Leaving, node.Node):
 			e.stopped = append(e.stopped, node.Node)
-			e.reachable = e.reachable - node.Votes()
+			e.reachable -= node.Votes()
 		case isVoter:
 			e.remaining++
 			if !node.Alive {

@@ -170,7 +170,7 @@ func (m *Machine) Answer(ip netip.Addr, hardware string) {
 		n.hardware = hardware
 		n.isAsked = false
 		n.misses = 0
-		m.silence = m.silence - answerWeight
+		m.silence -= answerWeight
 		m.retested = n
 		m.isOpen = false
 
@@ -258,7 +258,7 @@ func (m *Machine) questionTo(n *neighbor) Question {
 // Asked notes that the question of Next has been sent.
 func (m *Machine) Asked(q Question) {
 	n := m.find(q.Target)
-	m.questions = m.questions + 1
+	m.questions++
 	m.retested = nil
 	if q.IsForAll && m.sinceTold >= tellEvery {
 		m.sinceTold = 0

@@ -126,7 +126,7 @@ func (t *table) countMisses() {
 	for _, n := range t.known {
 		if n.isAsked {
 			n.isAsked = false
-			n.misses = n.misses + 1
+			n.misses++
 		}
 		if n.isWatched && n.isHeard && n.misses >= unwatchAfter && t.isNode(n) {
 			t.hasLostNode = true

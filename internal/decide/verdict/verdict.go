@@ -148,7 +148,7 @@ func isAnswer(kind levels.CheckFailure) bool {
 
 func (m *Machine) failAgain(a Attempt) {
 	m.streak = 0
-	m.otherKinds = m.otherKinds + 1
+	m.otherKinds++
 	if a.Kind == m.result.Failure {
 		m.otherKinds = 0
 	}

@@ -1,8 +1,6 @@
 package serviceunit
 
 import (
-	"slices"
-
 	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
@@ -21,11 +19,9 @@ type Server struct {
 
 // Port returns 0 unless the unit has listened after these commands.
 func (s Servers) Port(unit, commands string) uint16 {
-	if i := slices.IndexFunc(s[unit], func(one Server) bool { return one.Commands == commands }); i >= 0 {
-		return s[unit][i].Port
-	}
+	server, _ := lists.Find(s[unit], func(one Server) bool { return one.Commands == commands })
 
-	return 0
+	return server.Port
 }
 
 // With returns the entries of a unit after one more, which replaces that of the same commands, or the oldest of too many.

@@ -199,9 +199,9 @@ func (f *Feature) runOrders(ctx context.Context, request checkwire.Request, obse
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	noVerdict := fmt.Sprintf("no result within %s", limit.Round(time.Second))
-	for _, order := range request.Orders {
-		checks = append(checks, levels.CheckView{Name: order.Check.Name, State: levels.CheckUnknown, Output: noVerdict})
-	}
+	checks = lists.Map(request.Orders, func(order checkwire.Order) levels.CheckView {
+		return levels.CheckView{Name: order.Check.Name, State: levels.CheckUnknown, Output: noVerdict}
+	})
 	isOpen := func(check levels.CheckView) bool { return check.State == levels.CheckUnknown }
 	hasAnswered := false
 	session := checker.Session{Observe: func(results []checkwire.Result, _ error) {

@@ -84,12 +84,9 @@ func (f *Feature) handleValidate(ctx context.Context, _ levels.NodeID, request v
 	if err == nil && len(next.Merged().Resources) > 0 {
 		found, err = f.ports.Files.ValidateResources(ctx, next.Merged(), changedResources(f.Config(), &next))
 	}
-	var warnings []string
-	for _, warning := range slices.Concat(next.Warnings, found) {
-		if strings.HasPrefix(warning.Key, "resource") || strings.HasPrefix(warning.Key, "fenc") { // fence, fencing
-			warnings = append(warnings, warning.String())
-		}
-	}
+	warnings := lists.FilterMap(slices.Concat(next.Warnings, found), func(warning config.Problem) (string, bool) {
+		return warning.String(), strings.HasPrefix(warning.Key, "resource") || strings.HasPrefix(warning.Key, "fenc") // fence, fencing
+	})
 	if err != nil {
 		warnings = append(warnings, notValidated(err.Error()))
 	}

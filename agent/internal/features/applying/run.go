@@ -228,11 +228,9 @@ func (r *run) checkHere(ctx context.Context) (err error) {
 		}
 	}
 	r.logCheck(ctx, r.text)
-	if r.next, err = r.installer.CheckFile(ctx, r.text); err != nil {
-		return fmt.Errorf("%s: %w", r.Self(), err)
-	}
+	r.next, err = r.installer.CheckFile(ctx, r.text)
 
-	return nil
+	return problems.Wrap(err, string(r.Self()))
 }
 
 // read reads the cluster state. If there is none yet, it returns the nodes for which the first write waits.

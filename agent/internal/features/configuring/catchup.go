@@ -219,11 +219,11 @@ func checkJoiner(status *levels.Status, joiner levels.NodeID) error {
 	if status == nil {
 		return core.ErrJustStarted
 	}
-	switch at := slices.IndexFunc(status.Nodes, func(n levels.NodeView) bool { return n.Node == joiner }); {
-	case at < 0:
+	switch node, isListed := lists.Find(status.Nodes, func(n levels.NodeView) bool { return n.Node == joiner }); {
+	case !isListed:
 		return levels.Refuse(levels.NewProblem(levels.ProblemNotListed, fmt.Sprintf(advice.JoinerUnlisted,
 			string(joiner), shell.Quote(string(joiner)))))
-	case status.Nodes[at].Alive && !status.Nodes[at].OtherCluster:
+	case node.Alive && !node.OtherCluster:
 		return fmt.Errorf("%w: a machine that is called %s is a member already; "+
 			"this machine needs a name of its own: its host name, or [local] node", levels.ErrRefused, joiner)
 	}

@@ -359,8 +359,8 @@ func (f *Feature) AwaitGeneration(ctx context.Context, generation uint64) {
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
 	for {
-		isKnown, err := tasks.Query(ctx, f.Tasks, func(reply chan<- bool) {
-			reply <- f.Register.Committed() != nil && f.Register.Committed().Configuration.Generation >= generation
+		isKnown, err := tasks.Get(ctx, f.Tasks, func() bool {
+			return f.Register.Committed() != nil && f.Register.Committed().Configuration.Generation >= generation
 		})
 		if err != nil || isKnown || !async.Sleep(ctx, commitInterval) {
 			return

@@ -61,14 +61,12 @@ func (f *Feature) Reload(ctx context.Context) error {
 // beginReload waits for the end of other reloads: the files may change while systemd runs the generators, and the older
 // configuration must not become active last. The caller must call endReload.
 func (f *Feature) beginReload(ctx context.Context) error {
-	select {
-	case f.reloading <- struct{}{}:
-		f.Facts.IsReloading.Store(true)
-
-		return nil
-	case <-ctx.Done():
+	if !async.Send(ctx.Done(), f.reloading, struct{}{}) {
 		return fmt.Errorf("reload: %w: another reload has not ended", levels.ErrTryAgain)
 	}
+	f.Facts.IsReloading.Store(true)
+
+	return nil
 }
 
 func (f *Feature) endReload(ctx context.Context) {

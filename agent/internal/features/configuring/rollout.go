@@ -67,11 +67,11 @@ func (f *Feature) ConfigHistory(ctx context.Context) (levels.ConfigHistory, erro
 	if len(known) == 0 {
 		known = append(known, loaded)
 	}
-	for _, c := range known {
-		history.Entries = append(history.Entries, levels.ConfigEntry{
+	history.Entries = lists.Map(known, func(c agreed.Configuration) levels.ConfigEntry {
+		return levels.ConfigEntry{
 			Generation: c.Generation, Text: c.Text, By: c.By, Reason: c.Reason, At: c.At, Changes: c.Changes,
-		})
-	}
+		}
+	})
 
 	return history, nil
 }

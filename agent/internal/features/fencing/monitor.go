@@ -260,7 +260,7 @@ func (p *fencePart) describe(report *host.Report) {
 	report.FenceDevices = p.monitor.devices
 	for i := range report.Nodes {
 		node := &report.Nodes[i]
-		name := string(report.Nodes[i].Node)
+		name := string(node.Node)
 		if !node.Self && node.Alive && node.TroubleKind == levels.ProblemFenceDevice {
 			report.Found.Put("fence devices of "+name, problems.Of(advice.PeerFenceDevice, name, node.Trouble).WithNode(node.Node))
 		}

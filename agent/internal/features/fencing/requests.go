@@ -98,14 +98,15 @@ func (f *Feature) Fence(ctx context.Context, request levels.FenceRequest) (uint6
 		id  uint64
 		err error
 	}
-	started, err := tasks.Query(ctx, f.Tasks, func(reply chan<- result) {
+	started, err := tasks.Get(ctx, f.Tasks, func() result {
 		nodes := f.Roster.Cluster().Shown()
 		if i := slices.IndexFunc(nodes, func(n levels.NodeView) bool { return n.Node == target.Node }); i >= 0 {
 			nodes[i].Qualified = target.Qualified
 			nodes[i].Role = target.Role
 		}
 		id, err := f.fence.serve(request, nodes)
-		reply <- result{id, err}
+
+		return result{id, err}
 	})
 	f.WaitPublished(ctx)
 
@@ -128,7 +129,7 @@ func (f *Feature) checkFenceDevices(ctx context.Context) error {
 
 func (f *Feature) handleFenceCheck(ctx context.Context, _ levels.NodeID, _ struct{}) (struct{}, error) {
 	f.LogRun(ctx, "check of the fence devices")
-	err := f.Tasks.Do(ctx, func() { f.fence.checkNow() })
+	err := f.Tasks.Do(ctx, f.fence.checkNow)
 	f.WaitPublished(ctx)
 
 	return struct{}{}, err

@@ -48,13 +48,14 @@ func (f *Feature) handleConfirmOff(ctx context.Context, from levels.NodeID, requ
 
 // endWaitForStop passes an operator's statement to a master that waits for a proof. isHandled is false if there is none.
 func (f *Feature) endWaitForStop(ctx context.Context, request confirmOffRequest) (isHandled bool, _ error) {
-	master, err := tasks.Query(ctx, f.Tasks, func(reply chan<- levels.NodeID) {
+	master, err := tasks.Get(ctx, f.Tasks, func() levels.NodeID {
 		master := f.Election.Master()
 		isLost := master != f.Self() && slices.Contains(request.Nodes, election.NodeID(master)) && !f.Roster.IsHeard(master)
 		if !f.holder.isInUse() || isLost { // a lost master stays known during a long promise
 			master = ""
 		}
-		reply <- master
+
+		return master
 	})
 	if err != nil || master == "" || len(request.Nodes) == 0 {
 		return err != nil, err

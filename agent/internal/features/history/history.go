@@ -62,10 +62,7 @@ func (f *Feature) read(ctx context.Context, limit int) ([]string, error) {
 		if err != nil || written == nil || ctx.Err() != nil {
 			return f.store.HistoryDocuments(limit)
 		}
-		select {
-		case <-written:
-		case <-ctx.Done():
-		}
+		tasks.WaitFor(ctx, written)
 	}
 }
 

@@ -20,7 +20,7 @@ func (f *Feature) observe(ctx context.Context, tool migration.Tool) (report migr
 		return report, core.ErrJustStarted
 	}
 	// A group loads a configuration after the cluster, also one without addresses.
-	report.HasAddresses = slices.ContainsFunc(f.loops(), func(h *host.Host) bool { return len(h.Config().Merged().Addresses) > 0 })
+	report.HasAddresses = slices.ContainsFunc(f.WithGroups(), func(h *host.Host) bool { return len(h.Config().Merged().Addresses) > 0 })
 	if err = f.findTool(ctx, tool, &report); err != nil {
 		return report, err
 	}
@@ -43,13 +43,6 @@ func (f *Feature) observe(ctx context.Context, tool migration.Tool) (report migr
 	}
 
 	return report, err
-}
-
-// loops returns the default group, and the others that run.
-func (f *Feature) loops() []*host.Host {
-	named := lists.FilterMap(f.Family.Members(), func(m host.Member) (*host.Host, bool) { return m.Host, m.Status() != nil })
-
-	return append([]*host.Host{f.Host}, named...)
 }
 
 // findTool sets Units, File and Outside: from the record, or before a move from the old tool's processes. Those beside its usual unit,

@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/cssc-ha/cssc/agent/config"
+	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
-	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/migration"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -29,7 +29,7 @@ func (f *Feature) recallMoveFrom(ctx context.Context, tool migration.Tool) error
 	if own := (migration.Report{Units: units}); !own.IsActive() && !own.IsEnabled() {
 		return err
 	}
-	others := lists.FilterMap(f.Config().Nodes, func(n config.Node) (levels.NodeID, bool) { return n.Name, n.Name != f.Self() })
+	others := core.NodeNames(f.Config().Nodes, func(n config.Node) bool { return n.Name != f.Self() })
 	hasAnswer := false
 	for _, result := range f.read.All(ctx, others, migration.Request{Action: migration.Inspect, Tool: tool.Name}) {
 		if record := migration.Forgotten(f.Self(), tool.Name, &result.Answer); record != nil {

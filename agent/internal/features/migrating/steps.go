@@ -150,7 +150,7 @@ func (f *Feature) stop(ctx context.Context, unit string) error {
 			_ = h.Tasks.Do(context.WithoutCancel(ctx), func() { h.Push(machine.InterruptionObserved{}) }) // fails only at the exit
 		}
 	}()
-	for _, h := range f.loops() {
+	for _, h := range f.WithGroups() {
 		own, err := tasks.Get(ctx, h.Tasks, func() []string {
 			own := lists.FilterMap(h.Levels.Services(), func(service levels.ServiceView) (string, bool) {
 				return service.Unit, service.Wanted && slices.Contains(f.record.Load().Running, service.Unit)

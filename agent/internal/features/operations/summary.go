@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/takeover"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
@@ -57,10 +58,10 @@ func (f *Feature) unitsOfGroupCallbacks() (units []string) {
 	if f.Group != "" {
 		return nil
 	}
-	for _, group := range f.allGroups()[1:] {
+	for _, group := range f.WithGroups()[1:] {
 		for _, r := range group.Status().Registrations {
-			if r.Unit != "" && !slices.Contains(units, r.Unit) {
-				units = append(units, r.Unit)
+			if r.Unit != "" {
+				units = lists.AppendNew(units, r.Unit)
 			}
 		}
 	}

@@ -36,13 +36,6 @@ func statusOf(ctx context.Context, h *host.Host, node levels.NodeID) (*levels.St
 	return document.Merged(), err
 }
 
-// allGroups returns the default group and those that run. The groups refuse a rolling reboot while one does not.
-func (f *Feature) allGroups() []*host.Host {
-	return append([]*host.Host{f.Host}, lists.FilterMap(f.Family.Members(), func(m host.Member) (*host.Host, bool) {
-		return m.Host, m.Status() != nil
-	})...)
-}
-
 func checkPrefix(h *host.Host) string { return strings.TrimPrefix(h.Group+"/", "/") }
 
 // survey asks the nodes before a rolling reboot. It returns nil for any other request.
@@ -60,7 +53,7 @@ func (f *Feature) survey(ctx context.Context, operation machine.OperationRequest
 	if operation.Force {
 		return found
 	}
-	for _, group := range f.allGroups() {
+	for _, group := range f.WithGroups() { // the groups refuse a rolling reboot while one does not run
 		statuses := async.MapParallel(nodes, peer.MaxConcurrentCalls, func(node levels.NodeID) *levels.Status {
 			own, _ := statusOf(ctx, group, node) // nil is an obstacle
 
@@ -85,7 +78,7 @@ func (f *Feature) survey(ctx context.Context, operation machine.OperationRequest
 func (f *Feature) queryReturn(query clusterops.QueryReturn) {
 	f.Tasks.Run(peer.RequestTimeout, func(ctx context.Context) tasks.Result {
 		reply := clusterops.ReturnReplied{ID: query.ID}
-		for _, group := range f.allGroups() {
+		for _, group := range f.WithGroups() {
 			verdict := diagnose.Verdict{Pending: "it does not answer"}
 			if status, err := statusOf(ctx, group, query.Node); err == nil {
 				verdict = diagnose.ReturnVerdict(status, lists.FilterMap(query.Checks, func(name string) (string, bool) {

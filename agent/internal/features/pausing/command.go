@@ -62,7 +62,7 @@ type pauseFacts struct {
 }
 
 func (f *Feature) readPauseFacts(ctx context.Context) (pauseFacts, error) {
-	return tasks.Query(ctx, f.Tasks, func(reply chan<- pauseFacts) {
+	return tasks.Get(ctx, f.Tasks, func() pauseFacts {
 		_ = f.Election.Step(election.Ticked{})
 		machine := f.Election.Machine
 		facts := pauseFacts{seen: machine.View(), ended: f.Election.EndedPause(), isAnswered: machine.IsAnswered()}
@@ -75,7 +75,8 @@ func (f *Feature) readPauseFacts(ctx context.Context) (pauseFacts, error) {
 			facts.isMasterGone = machine.IsReplaced(election.NodeID(pause.Master))
 			facts.wayOut = machine.WayOut()
 		}
-		reply <- facts
+
+		return facts
 	})
 }
 
@@ -244,13 +245,12 @@ func (f *Feature) beginPause(ctx context.Context, facts *pauseFacts, request pau
 // checkMaster returns why this node cannot begin a pause. A node that cannot store it would go on restarting its services.
 func (facts *pauseFacts) checkMaster() error {
 	outdated := lists.FilterMap(facts.seen.Peers, func(other election.PeerView) (election.NodeID, bool) { return other.Node, other.Outdated })
-	old := slices.Concat(facts.seen.NotUpgraded, outdated)
-	slices.Sort(old)
+	old := lists.Union(facts.seen.NotUpgraded, outdated)
 	switch {
 	case facts.seen.Phase != election.PhaseLeading:
 		return fmt.Errorf(advice.NoMasterToPause, levels.ErrRefused)
 	case len(old) > 0:
-		return fmt.Errorf("%w: %w", levels.ErrRefused, register.OldNodesError(problems.Names(slices.Compact(old))))
+		return fmt.Errorf("%w: %w", levels.ErrRefused, register.OldNodesError(problems.Names(old)))
 	case facts.operation != "":
 		return fmt.Errorf("%w: %s; wait until it ends", levels.ErrOperationInProgress, facts.operation)
 	}

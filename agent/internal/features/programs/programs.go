@@ -10,6 +10,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/upgrade/outdated"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -84,12 +85,7 @@ func (f *feature) follow(now levels.Instant) {
 }
 
 func (f *feature) describe(report *host.Report) {
-	var groups []*levels.Status
-	for _, m := range f.Family.Members() {
-		if status := m.Status(); status != nil {
-			groups = append(groups, status)
-		}
-	}
+	groups := lists.Filter(lists.Map(f.Family.Members(), host.Member.Status), func(status *levels.Status) bool { return status != nil })
 	for i, problem := range outdated.Problems(f.found, f.View.Role == levels.RoleMaster, groups...) {
 		report.Found.Put(topic+" "+strconv.Itoa(i), problem)
 	}

@@ -82,7 +82,7 @@ func (f *Feature) ChangeInSync(ctx context.Context, change levels.InSyncChange) 
 	defer cancel()
 	result, err := tasks.Query(waiting, f.Tasks, func(reply chan<- inSyncResult) { f.inSync.change(change, waiting.Done(), reply) })
 	if errors.Is(err, context.DeadlineExceeded) {
-		delay, _ := tasks.Query(ctx, f.Tasks, func(reply chan<- error) { reply <- f.inSync.delay })
+		delay, _ := tasks.Get(ctx, f.Tasks, func() error { return f.inSync.delay })
 		err = register.Doubt(cmp.Or(delay, err))
 	}
 	if err = errors.Join(err, result.err); err != nil {

@@ -224,7 +224,7 @@ func (p *replicaPart) hold() (hold mastership.Hold) {
 	isObjection := func(r levels.ReplicaReport) bool { return r.Node == self && r.HasLastingObstacle() }
 	for source, reports := range p.reports {
 		if source.Node == self && p.View.Role != levels.RoleMaster && slices.ContainsFunc(reports, isObjection) &&
-			len(lists.Filter(p.Config().Nodes, func(node config.Node) bool { return node.Eligible })) > 2 {
+			lists.Count(p.Config().Nodes, func(node config.Node) bool { return node.Eligible }) > 2 {
 			hold.Blocks = mastership.Precede
 		}
 	}

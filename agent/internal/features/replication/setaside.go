@@ -86,7 +86,7 @@ func (p *setAsidePart) set(node levels.NodeID, request setAsideRequest) (hasChan
 		data.Reason = text(data.Reason, levels.MaxReplicaText)
 	}
 	hasChanged = !slices.Equal(list, p.reports[source].list)
-	p.reports[source] = (setAsideReport{list, p.Clock().Add(replicaLifetime)})
+	p.reports[source] = setAsideReport{list, p.Clock().Add(replicaLifetime)}
 	if len(list) == 0 {
 		delete(p.reports, source)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/netip"
 	"slices"
-	"sync"
 	"syscall"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/checker"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/clientnet"
 	"github.com/cssc-ha/cssc/internal/decide/reach"
@@ -85,12 +85,11 @@ func (r *portsRound) ask(ctx context.Context, nodes []levels.NodeView) {
 	if len(r.request.Targets) == 0 {
 		return
 	}
-	answers := make([]portsResponse, len(nodes))
-	var calls sync.WaitGroup
-	for i := range nodes {
-		calls.Go(func() { answers[i], _ = r.test.Call(ctx, nodes[i].Node, r.request) })
-	}
-	calls.Wait()
+	answers := async.MapParallel(nodes, len(nodes), func(node levels.NodeView) portsResponse {
+		answer, _ := r.test.Call(ctx, node.Node, r.request)
+
+		return answer
+	})
 	for i, node := range nodes {
 		for _, target := range r.request.Targets {
 			if test, isTested := answers[i].Tests[target]; isTested {
@@ -216,11 +215,11 @@ func (p *clientPart) admitTest(request portsRequest) []clientPort {
 
 // testPorts connects to the ports on whose network this node has a carrier, and pings the address of each that fails.
 func testPorts(attempts *checker.Attempts, ports []clientPort) (map[netip.AddrPort]reach.Test, error) {
-	var links, connects, pings []config.HealthCheck
+	var connects, pings []config.HealthCheck
 	var linked, failed []netip.AddrPort
-	for _, port := range ports {
-		links = append(links, config.HealthCheck{Kind: config.CheckLink, Network: port.network, Timeout: portTimeout})
-	}
+	links := lists.Map(ports, func(port clientPort) config.HealthCheck {
+		return config.HealthCheck{Kind: config.CheckLink, Network: port.network, Timeout: portTimeout}
+	})
 	results, err := attempts.Run(links...)
 	if err != nil {
 		return nil, err
@@ -236,7 +235,7 @@ func testPorts(attempts *checker.Attempts, ports []clientPort) (map[netip.AddrPo
 	}
 	tests := map[netip.AddrPort]reach.Test{}
 	for i, result := range results {
-		tests[linked[i]] = (reach.Test{Failure: result.Output})
+		tests[linked[i]] = reach.Test{Failure: result.Output}
 		if result.State != levels.CheckPassing {
 			failed = append(failed, linked[i])
 			pings = append(pings, config.HealthCheck{Kind: config.CheckPing, Target: linked[i].Addr().String(), Timeout: portTimeout})

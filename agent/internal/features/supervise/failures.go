@@ -151,7 +151,7 @@ func (p *failurePart) takeUnanswered(all []serviceunit.Unanswered) {
 func (p *failurePart) gossip(state *levels.GossipState) { state.Findings += p.own.marks() }
 
 func (p *failurePart) handleAsk(ctx context.Context, _ levels.NodeID, _ struct{}) (failures, error) {
-	return tasks.Query(ctx, p.Tasks, func(reply chan<- failures) { reply <- p.own })
+	return tasks.Get(ctx, p.Tasks, func() failures { return p.own })
 }
 
 func (p *failurePart) deadline() levels.Instant {

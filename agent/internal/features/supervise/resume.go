@@ -7,6 +7,7 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
 )
@@ -37,13 +38,9 @@ func (p *checkPart) doubtAfterPause(now levels.Instant, views []levels.CheckView
 
 // riseTime returns how long the check may fail after a repair, or 0 if it is not configured.
 func riseTime(c *config.Config, name string) time.Duration {
-	for _, check := range slices.Concat(c.NodeChecks(), c.OfNode.Checks) {
-		if check.Name == name {
-			return time.Duration(check.Rise)*check.Interval + check.Timeout
-		}
-	}
+	check, _ := lists.Find(slices.Concat(c.NodeChecks(), c.OfNode.Checks), func(check config.HealthCheck) bool { return check.Name == name })
 
-	return 0
+	return time.Duration(check.Rise)*check.Interval + check.Timeout
 }
 
 func (p *checkPart) doubtDeadline() levels.Instant { return timers.IfSet(p.doubtEnd) }

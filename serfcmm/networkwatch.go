@@ -108,7 +108,7 @@ func selectProbes(due []*peerPaths) []*peerPaths {
 		}
 	})
 
-	return lists.Head(due, maxProbes)
+	return due[:min(len(due), maxProbes)]
 }
 
 // setSilentPaths adds the paths to this node's gossip state.

@@ -117,6 +117,9 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 			list = append(list, next.inGroup(match[3] != ""))
 		}
 	}
+	if strings.Contains(text, wording.GiveUpRolling) {
+		list = append(list, advice{machine: m.cluster(), step: history.Step{Kind: "rolling-reboot", Words: []string{"cancel", "force"}}})
+	}
 	if match := disposablePattern.FindStringSubmatch(text); match != nil {
 		list = append(list, advice{machine: m.cluster(), step: history.Step{Kind: "apply", Words: []string{"data=" + match[1]}}})
 	}
@@ -168,7 +171,8 @@ func (s *session) readDecisions(m *machine, status *levels.Status) (list []advic
 		if d.Rule == "interrupted" && d.Action == levels.RecoveryMove {
 			list = append(list, s.adviceIn(d.Advice, m)...)
 		}
-		if match := restartPattern.FindStringSubmatch(d.Advice); match != nil && d.Rule == "weak check" {
+		match := restartPattern.FindStringSubmatch(d.Advice)
+		if match != nil && d.Rule == "weak check" && !m.system.systemd.unit(unitOf(match[1])).works() { // else the check is wrong
 			list = append(list, advice{machine: m, step: history.Step{Kind: "service-restart", Words: []string{"unit=" + match[1]}}})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
 )
@@ -32,10 +33,20 @@ func (m *Machine) handleOperationRequest(ev OperationRequested) {
 	case ev.Coordinator != "" && (ev.Coordinator != m.config.Self || m.cluster.IsMaster):
 		m.emit(BeginOperation{RequestID: ev.RequestID})
 	case ev.Coordinator == "" && m.plan != nil:
-		m.reject(ev.RequestID, fmt.Errorf("%v: %w: %s; wait until it ends", r.Kind, levels.ErrOperationInProgress, m.planText()))
+		m.reject(ev.RequestID, fmt.Errorf("%v: %w", r.Kind, m.busyError()))
 	default:
 		m.emit(AcquirePermit{RequestID: ev.RequestID, Request: r})
 	}
+}
+
+// busyError refuses a request while this node coordinates a plan. A rolling reboot may be waiting for what that request would bring.
+func (m *Machine) busyError() error {
+	remedy := "wait until it ends"
+	if m.plan.Kind == levels.OperationRollingReboot {
+		remedy += "; " + advice.GiveUpRolling
+	}
+
+	return fmt.Errorf("%w: %s; %s", levels.ErrOperationInProgress, m.planText(), remedy)
 }
 
 func (m *Machine) isRolling() bool {

@@ -198,7 +198,7 @@ func (m *Machine) newPlan(r machine.OperationRequested, survey *Survey) (*Plan, 
 		return nil, fmt.Errorf("%w: mode %v", levels.ErrInvalid, r.Mode)
 	case isUrgent(r):
 	case m.plan != nil:
-		return nil, fmt.Errorf("%w: %s; wait until it ends", levels.ErrOperationInProgress, m.planText())
+		return nil, m.busyError()
 	case !m.cluster.IsMaster:
 		return nil, fmt.Errorf("%w: only the master runs it; the master is %s", levels.ErrRefused, m.masterName())
 	}

@@ -18,6 +18,8 @@ const (
 	noMasterDelay = 5 * time.Second
 	// heardLeases bounds the age of a last message that tells when its sender was lost. Followers rarely hear each other.
 	heardLeases = 3
+	// newServiceWindow is how long a new service must work before its failure begins a gap. One that crashes at once runs for a moment.
+	newServiceWindow = time.Second
 )
 
 // Observation is the input of a step.
@@ -68,6 +70,9 @@ type Observer struct {
 	servedTerm levels.Term
 	wasCutOff  bool
 
+	// newUntil has the units of all services. It is 0 unless one was added while this node was master, and has yet to prove itself.
+	newUntil map[string]levels.Instant
+
 	failing  map[string]bool
 	problems []levels.Problem
 }
@@ -90,6 +95,7 @@ func (o *Observer) Step(seen Observation) []levels.LogEntry {
 		o.followNodes()
 		o.followChecks()
 		o.followProblems()
+		o.followNew()
 		o.followEnd()
 		o.followCause()
 		o.followMaster()
@@ -222,14 +228,53 @@ func problemText(problem levels.Problem) string {
 	return string(problem.Node) + ": " + advice.Fact(problem.Text)
 }
 
+func (o *Observer) followNew() {
+	status := o.seen.Status
+	before := o.newUntil
+	o.newUntil = map[string]levels.Instant{}
+	for i := range status.Services {
+		service := &status.Services[i]
+		until, isKnown := before[service.Unit]
+		isUnproven := func(check levels.CheckView) bool {
+			return check.Judges(service.Unit) && check.State != levels.CheckPassing
+		}
+		switch {
+		case o.servedBy != status.Node, status.Master != status.Node, isKnown && until <= o.seen.Now:
+			until = 0
+		case service.State == levels.ServiceRunning && !slices.ContainsFunc(status.Checks, isUnproven):
+			until = min(cmp.Or(until, math.MaxInt64), o.seen.Now.Add(newServiceWindow))
+		default:
+			until = math.MaxInt64
+		}
+		o.newUntil[service.Unit] = until
+	}
+}
+
+// lacksOnlyNew reports whether the outage is that of a new service, while all others run. Clients lose nothing then, so it is no gap.
+func (o *Observer) lacksOnlyNew() bool {
+	status := o.seen.Status
+	unit := status.OutageCause.Name
+	if at := slices.IndexFunc(status.Checks, func(check levels.CheckView) bool { return check.Name == unit }); at >= 0 {
+		unit = status.Checks[at].Unit
+	}
+
+	return unit != "" && o.newUntil[unit] != 0 && !slices.ContainsFunc(status.Services, func(s levels.ServiceView) bool {
+		return s.Wanted && !s.Optional && o.newUntil[s.Unit] == 0 && s.State != levels.ServiceRunning
+	})
+}
+
 // followEnd notes when the services have stopped working, and why.
 func (o *Observer) followEnd() {
 	status := o.seen.Status
 	isInDoubt := status.OutageCause.Kind == levels.OutageDoubt || status.MayBeServing() // that neither begins nor ends an outage
-	if o.isServing && (!status.IsServing() && !isInDoubt || !status.MasterReady || status.Term != o.servedTerm) {
+	isInterrupted := !status.MasterReady || status.Term != o.servedTerm
+	hasEnded := isInterrupted || !status.IsServing() && !isInDoubt
+	if o.isServing && hasEnded {
 		o.isServing = false
-		o.downSince = o.seen.Now
 		o.wasCutOff = false
+	}
+	if o.servedBy != "" && hasEnded && (isInterrupted || !o.lacksOnlyNew()) {
+		o.downSince = cmp.Or(o.downSince, o.seen.Now)
 	}
 	isReplaced := o.seen.IsUnplanned && status.Term != o.servedTerm // the election can come before the master counts as lost
 	if isAlive, isKnown := o.alive[o.servedBy]; o.downSince != 0 && isKnown && (!isAlive || isReplaced) {

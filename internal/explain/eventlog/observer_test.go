@@ -267,6 +267,41 @@ func TestObserverRecordsEachChangeOnce(t *testing.T) {
 	}
 }
 
+// TestNewServiceBeginsNoGap lets n2 serve web, and then adds a service that fails.
+func TestNewServiceBeginsNoGap(t *testing.T) {
+	t.Parallel()
+	const up, down = levels.ServiceRunning, levels.ServiceFailed
+	states := func(all ...levels.ServiceState) change {
+		return func(o *Observation) {
+			serves(o)
+			o.Status.Services = nil
+			for i, now := range all {
+				unit := []string{"web", "new"}[i]
+				o.Status.Services = append(o.Status.Services, levels.ServiceView{Unit: unit, State: now, Wanted: true})
+				if now == down {
+					o.Status.Outage, o.Status.OutageCause.Name = "n2: "+unit+" has failed", unit
+				}
+			}
+		}
+	}
+	fails, works := states(up, down), states(up, up)
+	for name, c := range map[string]struct {
+		story []steps
+		want  string
+	}{
+		"it never starts":      {[]steps{at(10, fails)}, "n2 serves"},
+		"it runs for a moment": {[]steps{at(10, works), at(10.1, fails), at(30, works), at(30.1, fails)}, "n2 serves"},
+		"it has worked":        {[]steps{at(10, works), at(40, fails)}, "n2 serves, after a gap of 10.0s"},
+		"an older one fails":   {[]steps{at(10, fails), at(45, states(down, down))}, "n2 serves, after a gap of 5.0s"},
+		"the role has moved":   {[]steps{at(10, fails), at(47, master("n2", 3))}, "n2 serves, after a gap of 3.0s"},
+	} {
+		entries := observe(&Observer{}, at(1, master("n2", 2), states(up)), slices.Concat(c.story...), at(50, states(up)))
+		if got := entries[len(entries)-1].Text; got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 // TestNewAgentRecordsTheFirstService covers an outage that began before the agent did.
 func TestNewAgentRecordsTheFirstService(t *testing.T) {
 	t.Parallel()

@@ -45,6 +45,7 @@ func TestHostNamesTheSite(t *testing.T) {
 	requireResult(t, check, "")
 	check.Host, check.Body = "other.test", `host="other.test" sni="other.test"`
 	requireResult(t, check, "not other.test")
+	requireResult(t, check, "in its key host")
 	check.CAFile, check.Insecure = "", true
 	requireResult(t, check, "")
 }
@@ -58,7 +59,7 @@ func TestSystemAuthoritiesAreFollowed(t *testing.T) {
 	for _, path := range []string{bundle, filepath.Join(dir, "local.pem")} {
 		for _, text := range [][]byte{nil, authority, nil} {
 			writeAuthority(t, path, text)
-			if got := probe.run(t.Context()); text != nil && got != "" || text == nil && !strings.Contains(got, "unknown authority") {
+			if got := probe.run(t.Context()); text != nil && got != "" || text == nil && !strings.Contains(got, "key ca_file") {
 				t.Errorf("with %d bytes in %s: %q", len(text), path, got)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -48,7 +49,14 @@ func networkError(check config.HealthCheck, err error) error {
 		return errno
 	}
 	if request, ok := errors.AsType[*url.Error](err); ok {
-		return request.Err
+		err = request.Err
+	}
+	// The cure comes first, because the output is cut, and a certificate can have many names.
+	if _, ok := errors.AsType[x509.HostnameError](err); ok {
+		return fmt.Errorf("the [[check]] needs the site's name in its key host, see cssc.toml(5): %w", err)
+	}
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
+		return fmt.Errorf("the [[check]] needs the site's authority in its key ca_file, see cssc.toml(5): %w", err)
 	}
 
 	return err

@@ -2,7 +2,6 @@ package applying
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -114,6 +113,7 @@ func judgeTrial(checks []string, groups map[string]string, nodes []levels.NodeID
 	var refusals []error
 	for _, name := range checks {
 		var passing []levels.NodeID
+		refusing := map[string][]levels.NodeID{}
 		before := len(lines)
 		for i, answer := range answers {
 			at := slices.IndexFunc(answer.Checks, func(check levels.CheckView) bool { return check.Name == name })
@@ -127,11 +127,14 @@ func judgeTrial(checks []string, groups map[string]string, nodes []levels.NodeID
 				text := agreed.FailedTrialPrefix(name, nodes[i]) + peer.Clean(check.Output)
 				lines = append(lines, warningStep(agreed.StepFailedTrial(groups[name]), text, nodes[i]))
 				if !answer.HasFault && !force {
-					refusals = append(refusals, errors.New(text))
+					refusing[check.Output] = append(refusing[check.Output], nodes[i])
 				}
 			case levels.CheckIdle, levels.CheckUnknown:
 				lines = append(lines, warningStep(trial, fmt.Sprintf("check %s was not tried on %s: %s", name, nodes[i], check.Output)))
 			}
+		}
+		for output, failed := range refusing {
+			refusals = append(refusals, fmt.Errorf("check %s fails on %s: %s", name, problems.Names(failed), peer.Clean(output)))
 		}
 		switch {
 		case len(passing) > 0:

@@ -23,6 +23,7 @@ func TestTrialOfChecksIsJudged(t *testing.T) {
 	}{
 		{first: passing, second: passing, want: "[{trial [] check web passes on n1, n2}]"},
 		{first: passing, second: failing, isRefused: true, want: "check web fails on n2: why; correct the check"},
+		{first: failing, second: failing, isRefused: true, want: "refused: check web fails on n1, n2: why; correct the check"},
 		{first: passing, second: failing, force: true, want: warned},
 		{first: passing, second: answer(levels.CheckFailing, true), want: warned},
 		{first: answer(levels.CheckUnknown, false), want: "[] warning: check web was not tried on n1: why"},

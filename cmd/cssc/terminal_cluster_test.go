@@ -32,19 +32,19 @@ func TestClusterScreens(t *testing.T) {
 	}{
 		{"good", clitest.ScenarioCluster(), cli.OK, "status --check", `plant-7  master n1 ready · vice n2 · term 12 · quorum 4 of 4
 
-  NODE  ROLE    STATE         LEVEL          WHY
-  n1    master  up            init complete
-● n2    vice    up            init complete
-  n3    spare   initializing  init 4
-  w     none    up            init complete  not eligible: votes only
+  NODE            ROLE    STATE         LEVEL          WHY
+  n1              master  up            init complete
+  n2 (this node)  vice    up            init complete
+  n3              spare   initializing  init 4
+  w               none    up            init complete  not eligible: votes only
 `},
 		{"failing", clitest.ScenarioFailing(), cli.Attention, "status --check", `plant-7  master n1 not serving · vice n2 · term 12 · quorum 4 of 4
 
-  NODE  ROLE    STATE  LEVEL          WHY
-  n1    master  up     init complete
-● n2    vice    up     init complete
-  n3    spare   up     init complete
-  w     none    up     init complete  not eligible: votes only
+  NODE            ROLE    STATE  LEVEL          WHY
+  n1              master  up     init complete
+  n2 (this node)  vice    up     init complete
+  n3              spare   up     init complete
+  w               none    up     init complete  not eligible: votes only
 
   SERVICE                 STATE    NODE        LEVEL        WHY
   web.service             failed   n1          master-3     check web fails
@@ -65,11 +65,11 @@ needs attention
 `},
 		{"cut off", clitest.ScenarioCutOff(), cli.Attention, "status --check", `plant-7  no master · no vice · term 12 · no quorum, 1 of 4 voters
 
-  NODE  ROLE   STATE   LEVEL          WHY
-  n1           silent                 no messages for Ns
-● n2    spare  up      init complete
-  n3           silent                 no messages for Ns
-  w            silent                 not seen since the agent started
+  NODE            ROLE   STATE   LEVEL          WHY
+  n1                     silent                 no messages for Ns
+  n2 (this node)  spare  up      init complete
+  n3                     silent                 no messages for Ns
+  w                      silent                 not seen since the agent started
 
 needs attention
   ! no master (no majority: 1 of 4 voters): the services of the master role cannot start; details:

@@ -130,8 +130,8 @@ func TestHeldStatusOnATerminal(t *testing.T) {
 	got := regexp.MustCompile(`\d+s`).ReplaceAllString(r.Output(), "Ns")
 	want := "plant-7  master n1 not ready yet · no vice · term 4 · quorum\r\n" +
 		"\r\n" +
-		"  NODE  ROLE    STATE         LEVEL         WHY\r\n" +
-		"● n1    master  initializing  init 3 of 10  held: web.service failed\r\n" +
+		"  NODE            ROLE    STATE         LEVEL         WHY\r\n" +
+		"  n1 (this node)  master  initializing  init 3 of 10  held: web.service failed\r\n" +
 		"\r\n" +
 		"HELD init level 3  run 7, boot, since Ns\r\n" +
 		"  ✓ naming                   callback  done  1.Ns\r\n" +

@@ -21,7 +21,7 @@ func TestWatchUsesFullScreen(t *testing.T) {
 	agent := newFakeAgent(clitest.ScenarioCluster())
 	agent.logs = map[levels.NodeID][]string{"n2": {`{"time":"2026-03-01T10:00:00Z","kind":"boot","text":"n2 has booted"}`}}
 	r := onTerminalWith(t, agent, []string{"NO_COLOR=1", "TZ=UTC"}, "watch")
-	r.WaitScreen(`(?s)^plant-7  master n1 ready · vice n2 · term 12 · quorum 4 of 4 *$.*NODE +ROLE.*^  n1 +master.*^▸ n2 +vice.*^── events ─+$`)
+	r.WaitScreen(`(?s)^plant-7  master n1 ready · vice n2 · term 12 · quorum 4 of 4 *$.*NODE +ROLE.*^  n1 +master.*^▸ n2 \(this node\) +vice.*^── events ─+$`)
 	r.WaitScreen(`10:00:00.*n2 has booted`) // a past event
 	r.WaitScreen(`^q quit   ↑↓ node   Enter explain`)
 
@@ -38,7 +38,7 @@ func TestWatchUsesFullScreen(t *testing.T) {
 	r.WaitScreen(`(?s)master n2 not ready yet · vice n3 · term 13.*^promote level 3 running  run 9, elected, since .*levels  ✓ 0…2  ▸ 3  · 4…10, last.*… db\.service +member +running`)
 
 	r.Type("\x1b[A\x1b[A") // up, but not above the first row
-	r.WaitScreen(`(?s)^▸ n1 .*^● n2 `)
+	r.WaitScreen(`(?s)^▸ n1 .*^  n2 \(this node\) `)
 	r.Type("\x1b[B") // down
 	r.WaitScreen(`(?s)^  n1 .*^▸ n2 `)
 	r.Type("\r")

@@ -370,7 +370,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	only a ping or a network check fails. An unreachable node is shown as _silent_. A node that was never seen is _unknown_.
 
 	A unit, address or resource is _starting_, _running_, _stopping_, _stopped_ or _failed_, which includes a failing check. The command asks
-	up to eight other nodes, and waits a second for them.
+	up to eight other nodes, and waits a second for them. A terminal only counts the checks that pass or are untested.
 
 	*--check*
 		Exit with status 6 if the master is not ready, as in a switchover, or if something needs attention: a pause, a held run, a unit or level

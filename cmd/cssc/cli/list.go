@@ -128,8 +128,11 @@ func (a *App) PrintList(document any, g *Grid, nothing string) error {
 	return nil
 }
 
-// Render formats the table for a terminal of the given width; 0 = do not cut lines.
+// Render formats the table for a terminal of the given width; 0 = do not cut lines. It drops an empty column WHY.
 func (g *Grid) Render(p Painter, width int) string {
+	if at := slices.Index(g.Header, "WHY"); at >= 0 && !slices.ContainsFunc(g.Rows, func(row []string) bool { return row[at] != "" }) {
+		g.Drop("WHY")
+	}
 	lines := screen.Align(append([][]string{lists.Map(g.Header, p.Dim)}, g.Rows...))
 	if width > 0 {
 		lines = lists.Map(lines, func(line string) string { return screen.Cut(line, width) })

@@ -1,7 +1,6 @@
 package screen
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -109,7 +108,7 @@ func (m *model) table(first, count int) []string {
 	lines := []string{"  " + aligned[0]}
 	selected := m.selectedIndex()
 	for i := first; i < first+count; i++ {
-		mark := cmp.Or(m.current.Rows[i].Mark, " ")
+		mark := " "
 		if i == selected {
 			mark = m.with("1;36", "▸")
 		}

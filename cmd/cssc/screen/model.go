@@ -2,6 +2,7 @@ package screen
 
 import (
 	"context"
+	"slices"
 
 	tea "charm.land/bubbletea/v2"
 )
@@ -24,7 +25,7 @@ type model struct {
 	current       Content
 	shown         bool // Show was called
 	log           []string
-	// selected is the name of the selected row. If there is no such row, the marked one is
+	// selected is the name of the selected row. If there is no such row, the default one is
 	// selected.
 	selected string
 	pane     pane
@@ -167,17 +168,11 @@ func (m *model) move(by int) tea.Cmd {
 
 // selectedIndex returns the index of the selected row.
 func (m *model) selectedIndex() int {
-	marked := 0
-	for i, row := range m.current.Rows {
-		if row.Name == m.selected {
-			return i
-		}
-		if row.Mark != "" && marked == 0 {
-			marked = i
-		}
+	if at := slices.IndexFunc(m.current.Rows, func(row Row) bool { return row.Name == m.selected }); at >= 0 {
+		return at
 	}
 
-	return marked
+	return max(0, slices.IndexFunc(m.current.Rows, func(row Row) bool { return row.IsDefault }))
 }
 
 // scroll moves the lower pane by half its height: 1 = down, -1 = up.

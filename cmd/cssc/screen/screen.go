@@ -19,7 +19,7 @@ const framesPerSecond = 15
 type Content struct {
 	// Title is one line.
 	Title string
-	// Header and Rows form the table. Each row begins with its mark.
+	// Header and Rows form the table.
 	Header []string
 	Rows   []Row
 	// Sections are shown below the table, the most important first.
@@ -32,9 +32,9 @@ type Content struct {
 type Row struct {
 	// Name identifies the row after an update.
 	Name string
-	// Mark is one column wide. The selected row shows a cursor instead.
-	Mark  string
-	Cells []string
+	// IsDefault selects the row until the user selects another.
+	IsDefault bool
+	Cells     []string
 }
 
 // Section is a heading with lines.

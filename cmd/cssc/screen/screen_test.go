@@ -18,7 +18,7 @@ func picture(rows, lines int) Content {
 	for i := range rows {
 		row := Row{Name: fmt.Sprintf("n%d", i), Cells: []string{fmt.Sprintf("n%d", i), "\x1b[32mspare\x1b[0m"}}
 		if i == 2 {
-			row.Mark = "●"
+			row.IsDefault = true
 		}
 		p.Rows = append(p.Rows, row)
 	}

@@ -14,7 +14,7 @@ import (
 
 // statusScreen formats the status for a terminal, the most important first.
 func statusScreen(a *cli.App, status *levels.Status, overview diagnose.Overview) string {
-	nodes := nodeGrid(a, status)
+	nodes := nodeGrid(a, status, "  ")
 	render.DropIdleLevels(nodes, status)
 	blocks := []string{clusterText(a, status) + "\n" + guaranteeText(a, status), nodes.Render(a.Paint(), a.Width()) + "\n"}
 	blocks = append(blocks, overviewScreens(a, status, overview)...)
@@ -131,23 +131,24 @@ func quorumText(p cli.Painter, status *levels.Status) string {
 	}
 }
 
-func nodeGrid(a *cli.App, status *levels.Status) *cli.Grid {
+// nodeGrid lists the nodes. indent begins each line.
+func nodeGrid(a *cli.App, status *levels.Status, indent string) *cli.Grid {
 	p := a.Paint()
-	g := &cli.Grid{Header: []string{"  NODE", "ROLE", "STATE", "LEVEL", "WHY"}}
+	g := &cli.Grid{Header: []string{indent + "NODE", "ROLE", "STATE", "LEVEL", "WHY"}}
 	for _, node := range status.Nodes {
-		mark := "  "
+		name := p.Name(node.Node)
 		level := otherReached(node)
 		why := render.NodeWhy(node, status)
 		state := render.Presence(p, status, node)
 		switch {
 		case node.Self:
-			mark = stateMark(p, status) + " "
+			name += p.Dim(" (this node)")
 			level = reachedText(status)
 		case status.Election == diagnose.ElectionAway, node.Witness:
 		case diagnose.IsSilent(node) && node.Heard != 0:
 			why = "no messages for " + a.Since(node.Heard)
 		}
-		g.Add(mark+p.Name(node.Node), render.RoleText(p, node), state, level, cli.Printable(why))
+		g.Add(indent+name, render.RoleText(p, node), state, level, cli.Printable(why))
 	}
 
 	return g
@@ -162,17 +163,6 @@ func otherReached(node levels.NodeView) string {
 		return "init complete"
 	default:
 		return "init " + node.Reached.String()
-	}
-}
-
-func stateMark(p cli.Painter, status *levels.Status) string {
-	switch {
-	case diagnose.IsHeld(status):
-		return p.Bad("●")
-	case status.State == levels.StateUp:
-		return p.Good("●")
-	default:
-		return p.Warn("●")
 	}
 }
 

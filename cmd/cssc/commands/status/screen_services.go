@@ -73,13 +73,43 @@ func overviewScreens(a *cli.App, status *levels.Status, overview diagnose.Overvi
 		screens[0] += a.Paint().Dim(fmt.Sprintf("  and %d more that are running; to list all: cssc service list", more)) + "\n"
 	}
 	if len(checks) > 0 {
-		screens = append(screens, overviewTable(a, checks, "  CHECK", "TARGET"))
+		screens = append(screens, checksScreen(a, checks))
 	}
 	if len(status.Groups) > 0 {
 		screens = slices.Insert(screens, 0, render.GroupGrid(a, status, "  ").Render(a.Paint(), a.Width())+"\n")
 	}
 
 	return screens
+}
+
+// checksScreen only counts the checks without a fault. Any other check keeps all its rows, which show on which nodes it differs.
+func checksScreen(a *cli.App, rows []overviewRow) string {
+	const passing = string(levels.CheckPassing)
+	key := func(row overviewRow) string { return row.group + "/" + row.name }
+	// worst has the state of each check on its worst node.
+	worst := map[string]string{}
+	for _, row := range rows {
+		if old := worst[key(row)]; old == "" || old == passing || old == render.Untested && row.state != passing {
+			worst[key(row)] = row.state
+		}
+	}
+	count := map[string]int{}
+	for _, state := range worst {
+		count[state]++
+	}
+	counted := []string{passing, render.Untested}
+	summary := strings.Join(lists.FilterMap(counted, func(state string) (string, bool) {
+		return fmt.Sprint(count[state], " ", render.HealthText(a.Paint(), state)), count[state] > 0
+	}), ", ")
+	if summary != "" {
+		summary += a.Paint().Dim("; details: cssc check list") + "\n"
+	}
+	shown := lists.Without(rows, func(row overviewRow) bool { return slices.Contains(counted, worst[key(row)]) })
+	if len(shown) == 0 {
+		return "  checks: " + summary
+	}
+
+	return overviewTable(a, shown, "  CHECK", "TARGET") + cli.Optional("  other checks: ", summary)
 }
 
 func overviewTable(a *cli.App, rows []overviewRow, name, about string) string {

@@ -212,7 +212,7 @@ func (f *fullScreen) buildContent() screen.Content {
 		return content
 	}
 	content.Title = clusterText(a, status)
-	table := nodeGrid(a, status)
+	table := nodeGrid(a, status, "")
 	for i, node := range status.Nodes {
 		if at := slices.IndexFunc(f.otherStatuses, func(there *levels.Status) bool { return there.Node == node.Node }); at >= 0 {
 			there := f.otherStatuses[at]
@@ -222,13 +222,9 @@ func (f *fullScreen) buildContent() screen.Content {
 		}
 	}
 	render.DropIdleLevels(table, status)
-	content.Header = append([]string{"NODE"}, table.Header[1:]...)
+	content.Header = table.Header
 	for i, node := range status.Nodes {
-		row := screen.Row{Name: string(node.Node), Cells: append([]string{p.Name(node.Node)}, table.Rows[i][1:]...)}
-		if node.Self {
-			row.Mark = stateMark(p, status)
-		}
-		content.Rows = append(content.Rows, row)
+		content.Rows = append(content.Rows, screen.Row{Name: string(node.Node), IsDefault: node.Self, Cells: table.Rows[i]})
 	}
 	if text := lines(attentionScreen(a, status)); len(text) > 1 {
 		content.Sections = append(content.Sections, screen.Section{Heading: text[0], Lines: text[1:]})

@@ -17,6 +17,12 @@ import (
 // InitUsage is the form of cssc init.
 const InitUsage = "cssc init CLUSTER NODE=ADDRESS …"
 
+// manualFolder has the guides.
+const manualFolder = "/usr/share/doc/cssc/docs/"
+
+// endWords are what users type to get rid of a cluster.
+const endWords = "destroy reset uninstall teardown purge wipe dissolve"
+
 // expectations has the hints for the words that users of keepalived, Patroni, Pacemaker and systemd type. A hint names the least
 // disruptive command.
 func expectations() []struct{ words, hint string } {
@@ -24,6 +30,10 @@ func expectations() []struct{ words, hint string } {
 		{"stop", "stop one service: cssc service stop UNIT; all services of this node: cssc shutdown --noboot"},
 		{"leave down", "stop the services of this node until cssc start: cssc shutdown --noboot"},
 		{"setup create bootstrap", "found a cluster on this machine: " + InitUsage},
+		{
+			endWords,
+			`end the cluster: "End a trial cluster" in ` + manualFolder + "everyday.md (package cssc-doc); remove one node: cssc node remove NODE",
+		},
 		{"restart", "restart a service: cssc service restart UNIT"},
 		{"poweroff", "stop the services of this node in order first: cssc shutdown --poweroff"},
 		{"halt", "stop the services of this node in order first: cssc shutdown --halt"},
@@ -53,7 +63,7 @@ func expectations() []struct{ words, hint string } {
 		{"checks", "did you mean: cssc check list"},
 		{"reinit", "copy the primary's data again, on the replica: cssc-postgresql copy"},
 		{
-			"edit-config show-config edit",
+			"edit-config show-config edit set unset get configure",
 			"print the configuration: cssc config show; apply an edited copy: cssc apply FILE; " +
 				"for PostgreSQL's settings, edit postgresql.conf on each node, and run there: cssc-postgresql reload",
 		},
@@ -113,7 +123,8 @@ func subcommands(cmd *cobra.Command, args []string) error {
 	if cmd.Name() == "service" && (args[0] == "enable" || args[0] == "disable") {
 		hint = "keep a service stopped: cssc service stop UNIT; run it again: cssc service start UNIT"
 	}
-	if cmd.HasParent() && slices.Contains(strings.Fields("add remove stop restart enable disable create setup"), args[0]) {
+	const verbs = "add remove stop restart enable disable create setup " + endWords
+	if cmd.HasParent() && slices.Contains(strings.Fields(verbs), args[0]) {
 		expected = ExpectedBy(cmd.Name() + "-" + args[0]) // the hint for the verb alone is about other things than those of this command
 	}
 
@@ -157,7 +168,7 @@ func nearestFlag(cmd *cobra.Command, name string) string {
 }
 
 // TwoNodesPage is the page of the manual that compares the ways in which two nodes fail over.
-const TwoNodesPage = "/usr/share/doc/cssc/docs/two-nodes.md (package cssc-doc)"
+const TwoNodesPage = manualFolder + "two-nodes.md (package cssc-doc)"
 
 // TwoNodeHints returns the steps that change two_node in a running cluster.
 func TwoNodeHints(value string) []string {

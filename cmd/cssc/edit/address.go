@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"net/netip"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -31,6 +34,9 @@ type AddressFlags struct {
 
 // AddAddress returns the edit that adds each IP[/LENGTH] or changes its settings.
 func AddAddress(addresses []string, flags AddressFlags) (Edit, error) {
+	if err := refuseNetmask("address add", addresses); err != nil {
+		return Edit{}, err
+	}
 	common := addressOptions{group: flags.Group, localInterfaces: config.Interfaces, isOneOfMany: len(addresses) > 1}
 	all := make([]addressOptions, len(addresses))
 	ips := make([]netip.Addr, len(addresses))
@@ -66,6 +72,9 @@ func AddAddress(addresses []string, flags AddressFlags) (Edit, error) {
 
 // RemoveAddress returns the edit that removes each IP[/LENGTH].
 func RemoveAddress(addresses []string) (_ Edit, err error) {
+	if err := refuseNetmask("address remove", addresses); err != nil {
+		return Edit{}, err
+	}
 	ips := make([]netip.Addr, len(addresses))
 	for i, address := range addresses {
 		if ips[i], _, err = parseServiceAddress(address); err != nil {
@@ -184,6 +193,24 @@ func (o *addressOptions) interfaceHints(address string) []string {
 		"list the interfaces of a node: ip -brief address",
 		"if the address is right, name its interface: cssc address add " + shell.Quote(address) + " --interface NAME",
 	}
+}
+
+// separateLength matches an address with a netmask, as ifconfig takes it, or with its length in another argument.
+var separateLength = regexp.MustCompile(`(?:^| )([\d.]+|[[:xdigit:]:]+)(?:[ /](?:netmask |mask )?(255(?:\.\d+){3})| /?(\d{1,3}))(?: |$)`)
+
+// refuseNetmask suggests IP/LENGTH for the other ways to write a network.
+func refuseNetmask(action string, arguments []string) error {
+	match := separateLength.FindStringSubmatch(strings.Join(arguments, " "))
+	if match == nil {
+		return nil
+	}
+	length := match[3]
+	if ones, _ := net.IPMask(net.ParseIP(match[2]).To4()).Size(); ones > 0 {
+		length = strconv.Itoa(ones)
+	}
+
+	return cli.Fail(cli.Usage, fmt.Errorf("%s: write the address and its network as IP/LENGTH", action),
+		fmt.Sprintf("did you mean: cssc %s %s/%s", action, match[1], cmp.Or(length, "LENGTH")))
 }
 
 // parseServiceAddress returns -1 for a missing length.

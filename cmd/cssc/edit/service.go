@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -33,6 +35,9 @@ const (
 
 // quadletFile matches the files from which Podman generates a service that keeps running.
 var quadletFile = regexp.MustCompile(`^(.+)\.(container|kube|pod)$`)
+
+// unitFile matches the files of the units that a cluster can run.
+var unitFile = regexp.MustCompile(`\.(service|socket|timer|path|mount|target|slice|container|kube|pod)$`)
 
 // ServiceFlags are the flags of cssc service add. Those that are not given are nil.
 type ServiceFlags struct {
@@ -136,7 +141,27 @@ func ServiceUnit(action, name string) (string, error) {
 	return e.Subject, err
 }
 
+// refuseFile recognizes the path of a unit file or of a program, which would otherwise stand for a mount point.
+func refuseFile(action, name string) error {
+	info, err := os.Stat(name)
+	base := shell.Quote(filepath.Base(name))
+	switch {
+	case !strings.Contains(name, "/"), err == nil && info.IsDir():
+		return nil
+	case unitFile.MatchString(name):
+		return cli.Fail(cli.Usage, fmt.Errorf("%s: want the name of a unit, not the path of its file", action), "did you mean: cssc "+action+" "+base)
+	case err == nil && info.Mode()&0o111 != 0:
+		return cli.Fail(cli.Usage, fmt.Errorf("%s: want the name of a unit, not a program", action),
+			"find the unit that runs it: systemctl list-unit-files | grep "+base)
+	default:
+		return nil
+	}
+}
+
 func serviceEdit(action, name string) (Edit, error) {
+	if err := refuseFile(action, name); err != nil {
+		return Edit{}, err
+	}
 	if mount, err := units.UnitName(name); err == nil && strings.HasPrefix(name, "/") {
 		name = mount
 	}

@@ -61,6 +61,9 @@ func (e *enrollment) findKeys(ctx context.Context, address string) (peerwire.Fil
 	return e.fetch(ctx, peerwire.FileRequest{})
 }
 
+// ErrNoAnswer means that no agent listens at the address of a join.
+var ErrNoAnswer = errors.New("does not answer")
+
 var errWrongKey = errors.New("does not accept the key")
 
 // fetch sends a request to the member, and repeats it while the agent there starts.
@@ -101,7 +104,7 @@ func (e *enrollment) fetchOnce(ctx context.Context, request []byte) (peerwire.Fi
 		return peerwire.FileResponse{}, cli.Fail(cli.Refused,
 			fmt.Errorf("%s %w, which is from another cluster or was replaced by cssc keys rotate", e.member, errWrongKey), TokenHint)
 	case cli.IsAny(err, serfcmm.ErrUnreached, context.DeadlineExceeded):
-		return peerwire.FileResponse{}, cli.Fail(cli.Unreachable, fmt.Errorf("%s does not answer: %w", e.member, rootCause(err)),
+		return peerwire.FileResponse{}, cli.Fail(cli.Unreachable, fmt.Errorf("%s %w: %w", e.member, ErrNoAnswer, rootCause(err)),
 			"check on that node that it is in a cluster and has this address: cssc node list", firewallHint(port))
 	case err != nil:
 		return peerwire.FileResponse{}, cli.Fail(cli.Usage, err, TokenHint)

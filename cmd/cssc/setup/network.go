@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -52,6 +54,15 @@ func ownAddresses() string {
 	}
 
 	return cli.OrDash(strings.Join(list, ", "))
+}
+
+// IsOwnAddress reports whether HOST[:PORT] is this machine. An attempt to listen would not tell, because of ip_nonlocal_bind.
+func IsOwnAddress(ctx context.Context, address string) bool {
+	host, _ := nodeaddr.HostAndPort(address)
+	ips, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // only a hint depends on it
+	own := strings.Split(ownAddresses(), ", ")
+
+	return slices.ContainsFunc(ips, func(ip netip.Addr) bool { return ip.IsLoopback() || slices.Contains(own, ip.Unmap().String()) })
 }
 
 func firewallHint(port uint16) string {

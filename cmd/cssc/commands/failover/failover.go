@@ -11,6 +11,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -39,14 +40,22 @@ func failoverCommand(a *cli.App) *cobra.Command {
 		Example: "  cssc failover --fenced n1 --reason 'power supply removed'\n  cssc failover --fenced n2,n3",
 
 		ValidArgsFunction: cli.CompleteMissingFlag("fenced"),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if fenced != "" || acceptsLoss || isLastResort {
+				return cli.Arguments(cmd, args)
+			}
+			to := ""
+			if len(args) > 0 {
+				to = " --to " + shell.Quote(args[0])
+			}
+
+			return cli.Misuse(cmd, "--fenced NODE is missing",
+				"to move the master role while the master runs: cssc switchover"+to,
+				"only for a node that is off and stays off: "+cmd.UseLine())
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if isLastResort && fenced != "" {
 				return cli.Misuse(cmd, "--last-resort stands for all unreachable nodes", "leave out --fenced")
-			}
-			if fenced == "" && !acceptsLoss && !isLastResort {
-				return cli.Misuse(cmd, "--fenced NODE is missing",
-					"to move the master role while the master runs: cssc switchover",
-					"only for a node that is off and stays off: "+cmd.UseLine())
 			}
 			request := levels.FailoverRequest{Fenced: levels.NodeID(fenced), Reason: reason, AcceptsDataLoss: acceptsLoss, Force: force}
 			request.IsLastResort = isLastResort

@@ -51,7 +51,16 @@ func (a installer) joinCommand() *cobra.Command {
 				return cli.Usagef("join: give only one of --token, --token-file and --keyring")
 			}
 
-			return a.runJoin(cmd.Context(), strings.TrimSpace(args[0]), flags)
+			address := strings.TrimSpace(args[0])
+			err := a.runJoin(cmd.Context(), address, flags)
+			if cli.IsAny(err, levels.ErrUnreachable, setup.ErrNoAnswer) && setup.IsOwnAddress(cmd.Context(), address) {
+				code, _ := cli.Classify(err)
+
+				return cli.Fail(code, err, "that is an address of this machine; name a node that is in the cluster already",
+					"to get the whole command, run there: cssc token")
+			}
+
+			return err
 		},
 	}
 	set := cmd.Flags()

@@ -12,6 +12,8 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/wire/token"
+	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/serfcmm"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
 )
 
@@ -75,6 +77,16 @@ func TestJoinRefusesBadInput(t *testing.T) {
 	m.expectNoChange(cli.OK, joinN1+good+" --force --dry-run", `leave the cluster web`)
 	m.sys.machine.IsRoot = false
 	m.expectNoChange(cli.Refused, joinN1+good, `only root`)
+}
+
+func TestJoinRecognizesItsOwnAddress(t *testing.T) {
+	t.Parallel()
+	m := newTestMachine(t)
+	m.sys.machine.Ask = func(context.Context, string, keyring.Ring, levels.NodeID, []byte) ([]byte, error) {
+		return nil, serfcmm.ErrUnreached
+	}
+	m.expectNoChange(cli.Unreachable, "join 127.0.0.1 --token "+m.token(), `does not answer.*an address of this machine`)
+	m.expectNoChange(cli.Unreachable, "join 203.0.113.77 --token "+m.token(), `does not answer.*firewall`)
 }
 
 // TestJoinIsUndoneIfTheAgentFails also checks what the agent finds at its start: the files of the cluster, and a vote for it alone.

@@ -36,7 +36,7 @@ func serviceAddCommand(a *cli.App) *cobra.Command {
 			"Before you add a database or a container, follow postgresql.md, " +
 			"mariadb-redis.md, containers.md or drbd.md of the manual (package cssc-doc).",
 		Example: "  cssc service add nginx --role all --check http://localhost/\n" +
-			"  cssc service add haproxy --role all --check tcp://localhost:443\n" +
+			"  cssc service add haproxy --role all --check http://localhost:8404/health\n" +
 			"  cssc service add report.timer --dry-run",
 
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteListed(a.Units.Attachable)),

@@ -5,11 +5,15 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -75,7 +79,7 @@ func runStatus(ctx context.Context, a *cli.App, args []string, check, wait bool)
 func statusOf(ctx context.Context, a *cli.App, here *levels.Status, name string) (status *levels.Status, unasked, err error) {
 	node, err := cli.FindNode(here, name)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, notANode(ctx, a, here, name, err)
 	}
 	known := []levels.NodeView{node}
 	if node.Self || node.Witness {
@@ -104,6 +108,21 @@ func statusOf(ctx context.Context, a *cli.App, here *levels.Status, name string)
 	there.Nodes = []levels.NodeView{node}
 
 	return there, nil, err
+}
+
+// notANode names the command for a group, an address or a service that was given in place of a node.
+func notANode(ctx context.Context, a *cli.App, here *levels.Status, name string, err error) error {
+	if slices.ContainsFunc(render.Groups(here), func(group levels.GroupView) bool { return group.Name == name }) {
+		return cli.Fail(cli.Refused, err, "for the group: cssc status --group "+shell.Quote(name))
+	}
+	if isFound, _ := a.FindOwner(ctx, name); !isFound { // only the hint depends on it
+		return err
+	}
+	if ip, _, _ := strings.Cut(name, "/"); net.ParseIP(ip) != nil {
+		return cli.Fail(cli.Refused, err, "which node has the address: cssc address list")
+	}
+
+	return cli.Fail(cli.Refused, err, "for the unit: cssc explain "+shell.Quote(name), "where each service runs: cssc service list")
 }
 
 // nodeStatus returns the status of another node and prints its name as the source.

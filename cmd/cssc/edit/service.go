@@ -149,7 +149,8 @@ func refuseFile(action, name string) error {
 	case !strings.Contains(name, "/"), err == nil && info.IsDir():
 		return nil
 	case unitFile.MatchString(name):
-		return cli.Fail(cli.Usage, fmt.Errorf("%s: want the name of a unit, not the path of its file", action), "did you mean: cssc "+action+" "+base)
+		return cli.Fail(cli.Usage, fmt.Errorf("%s: want the name of a unit, not the path of its file", action),
+			"did you mean: cssc "+action+" "+base)
 	case err == nil && info.Mode()&0o111 != 0:
 		return cli.Fail(cli.Usage, fmt.Errorf("%s: want the name of a unit, not a program", action),
 			"find the unit that runs it: systemctl list-unit-files | grep "+base)

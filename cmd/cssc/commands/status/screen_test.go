@@ -59,10 +59,10 @@ func TestThreeServicesFitATerminal(t *testing.T) {
 	status.Guarantee = clitest.ScenarioAvailable().Guarantee
 	status.Replication = []levels.ReplicationView{{Component: "postgresql", Replicas: make([]levels.ReplicaView, 3)}}
 	var overview diagnose.Overview
-	for _, name := range strings.Fields("primary address container standby nginx spare") {
+	for name := range strings.FieldsSeq("primary address container standby nginx spare") {
 		overview.Services = append(overview.Services, levels.ServiceView{Name: name, State: levels.ServiceRunning})
 	}
-	for _, name := range strings.Fields("container link nginx port") {
+	for name := range strings.FieldsSeq("container link nginx port") {
 		check := levels.CheckView{Name: name, State: levels.CheckPassing, Untested: name == "port"}
 		overview.Checks = append(overview.Checks, diagnose.NodeCheck{CheckView: check})
 	}

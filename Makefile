@@ -1,4 +1,4 @@
-# "make help" lists the main targets, and "make help-all" all. Everything works on a fresh clone with Go and make.
+# Everything works on a fresh clone with Go and make. "make help" prints the headings (##@) and the descriptions (##) in their order.
 
 SHELL       := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -23,7 +23,7 @@ export PATH := $(PATH):/usr/local/go/bin
 export GOFLAGS += -buildvcs=false -trimpath -vet=off -gcflags=all=-dwarf=false
 export CGO_ENABLED = 0
 # With fewer collections, the compiler and the tests take a fifth less time.
-check test test-all demo demo-callback demo-web demo-cluster demo-database: export GOGC = 400
+check test test-all demo: export GOGC = 400
 # The property tests draw the same cases in each run. With 0 they draw fresh ones, as in "make trials".
 export RAPID_SEED ?= 1
 export CSSC_LAB_CACHE ?= /var/cache/cssc-lab
@@ -40,19 +40,50 @@ ifneq ($(CROSS),)
 BUILD := build/$(CROSS)
 endif
 
-MAIN := demo check test test-all build install deb fmt compare release-check help-all
-# $(call describe,PATTERN)
-describe = awk -F ':.*\#\# ' -v name="$(1)" '$$1 ~ "^" name "$$" && NF == 2 {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
-
 .PHONY: help
-help: ## list the main targets
-	@for target in $(MAIN); do $(call describe,$$target); done
+help:
+	@awk -F ':.*## ' '/^##@ / {printf "%s%s\n", gap, substr($$0, 5); gap = "\n"} \
+	  /^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-.PHONY: help-all
-help-all: ## list all targets: more packages, single checks, searches and trials
-	@$(call describe,[a-z-]+)
+##@ Try it
 
-# ---- build and install ---------------------------------------------------------------
+LAB_TOOLS := systemd-nspawn=systemd-container debootstrap=debootstrap nft=nftables ip=iproute2
+UNUSABLE  := integration/lab/unusable.sh
+LAB_ADVICE = Nodes need root on a machine, a virtual machine or a privileged container
+
+# Only the command line sets this.
+STORY :=
+
+.PHONY: demo
+demo: ## the README's two examples in containers, as root, or one STORY: cluster, node or database; without root, a simulated primary
+	@reason=$$($(UNUSABLE)); \
+	if test -z "$$reason" || test -n "$(STORY)"; then exec $(MAKE) -s demo-nodes TYPED='$(TYPED)'; fi; \
+	echo "Nodes cannot run here: $$reason."; \
+	echo 'So this demo shows a primary under "cssc simulate". Compiling takes about a minute the first time.'; \
+	$(MAKE) -s demo-simulated TYPED='$(TYPED)'; \
+	echo; \
+	echo "One call has made door a primary: it was promoted when its node became master, and demoted when the node stepped down."; \
+	echo 'Its source is contrib/examples/primary/go/main.go. To see a cluster survive a power cut, run "sudo make demo".'; \
+	echo "$(LAB_ADVICE)."
+
+# The demo prepares the rest itself. The lab compiles sooner than the demo, so it begins to install Debian.
+.PHONY: demo-nodes
+demo-nodes: usable root
+	$(call install_missing,$(LAB_TOOLS))
+	@echo "Compiling the demo, which takes about a minute the first time ..."
+	@$(GO) build -o $(BUILD)/lab ./integration/cmd/lab
+	@$(BUILD)/lab base & trap wait EXIT; $(GO) run ./integration/cmd/demo $(STORY:%=-story %)
+
+# The primary writes to its working directory.
+.PHONY: demo-simulated
+demo-simulated:
+	$(call install_missing,dbus-daemon=dbus-daemon $(if $(filter 0,$(shell id -u)),update-ca-certificates=ca-certificates))
+	@folder=$$(mktemp -d); trap 'rm -r "$$folder"' EXIT; \
+	$(GO) build -o "$$folder/" ./cmd/cssc ./contrib/examples/primary/go; \
+	cd "$$folder"; mv go door; \
+	printf '\n$$ cssc simulate -- ./door\n'; ./cssc simulate -- ./door
+
+##@ Build and install
 
 # PROGRAM=PACKAGE or /FILE=PACKAGE: the Debian package to install if the program or the file is missing.
 BUILD_TOOLS := scdoc=scdoc cc=gcc gencat=libc6-dev pkg-config=pkg-config /usr/include/systemd/sd-bus.h=libsystemd-dev \
@@ -63,13 +94,16 @@ cross_tools = $(foreach t,$(call triplet,$(1)),$(foreach a,$(1:arm=armhf), \
   $(t)-gcc=gcc-$(subst _,-,$(t)) /usr/$(t)/include/stdio.h=libc6-dev-$(a)-cross \
   $(t)-pkg-config=pkgconf:$(a) /usr/lib/$(t)/libsystemd.so=libsystemd-dev:$(a)))
 
+# What the user has typed after "make", for advice.
+TYPED = $(strip $(MAKECMDGOALS) $(MAKEOVERRIDES))
+
 # $(call install_missing,PAIRS)
 define install_missing
 	@missing=(); for pair in $(1); do \
 	  command -v "$${pair%%=*}" >/dev/null || test -e "$${pair%%=*}" || missing+=("$${pair##*=}"); done; \
 	if test "$${#missing[@]}" != 0; then \
 	  command -v apt-get >/dev/null || { echo "No apt-get here. Install what your distribution has for: $${missing[*]}" >&2; exit 1; }; \
-	  test "$$(id -u)" = 0 || { echo "Missing: $${missing[*]}. Run: sudo make $(strip $(MAKECMDGOALS) $(MAKEOVERRIDES))" >&2; exit 1; }; \
+	  test "$$(id -u)" = 0 || { echo "Missing: $${missing[*]}. Run: sudo make $(TYPED)" >&2; exit 1; }; \
 	  export DEBIAN_FRONTEND=noninteractive; echo "Installing $${missing[*]} ..."; \
 	  for package in "$${missing[@]}"; do case $$package in *:*) dpkg --add-architecture "$${package#*:}" ;; esac; done; \
 	  apt-get update -qq; apt-get install -y -qq --no-install-recommends --no-remove "$${missing[@]}" ca-certificates >/dev/null; fi
@@ -170,7 +204,11 @@ install-python: ## install the Python package cssc into $(DESTDIR)$(PYTHONDIR)
 	@install -m 0644 contrib/python/cssc/*.py contrib/python/cssc/py.typed $(DESTDIR)$(PYTHONDIR)/cssc/
 	@sed -i 's/^__version__ = .*/__version__ = "$(VERSION)"/' $(DESTDIR)$(PYTHONDIR)/cssc/_version.py
 
-# ---- packages ------------------------------------------------------------------------
+.PHONY: clean
+clean: ## remove build/; the root file systems of the nodes stay in /var/cache/cssc-lab
+	rm -rf $(BUILD)
+
+##@ Packages
 
 # In a package's version, "-" would begin the revision, and "~" sorts before the release.
 PACKAGE_VERSION ?= $(subst -,~,$(VERSION:v%=%))
@@ -197,7 +235,7 @@ dist-deps: ## install what "make dist" needs besides Go, as root on Debian; this
 dist: dist-deps ## a release into build/dist: source archive, .deb and .rpm for ARCHITECTURES (amd64 arm64; also arm), SHA256SUMS
 	@contrib/packages/dist.sh "$(PACKAGE_VERSION)" $(BUILD)/dist $(ARCHITECTURES)
 
-# ---- checks that need no root --------------------------------------------------------
+##@ Checks without root
 
 # Go's cache of results does not see the files that a child process reads, such as the sources of libcssc.
 .PHONY: check
@@ -216,24 +254,12 @@ lint: ## linters, vet and format, as configured in .golangci.yml
 fmt: ## format the code as the linters want it
 	$(LINT) fmt ./...
 
-.PHONY: tidy
-tidy: ## go mod tidy, here and for the tools
-	$(GO) mod tidy
-	cd contrib/tools && $(GO) mod tidy
-	cd contrib/packages && $(GO) mod tidy
-
 .PHONY: golden
 golden: ## rewrite the golden scenario files; read the diff before you commit it
 	$(GO) test ./levels/... -rewrite
 	$(GO) test ./serfcmm/election -run Scenario -rewrite
 	$(GO) test ./cmd/cssc -run 'Manual|Golden' -update
 	@git --no-pager diff --stat -- '*testdata*'; echo "Read the diff: every line of it is a change of behaviour."
-
-.PHONY: cover
-cover: ## coverage of the unit tests, per function, into build/cover.txt
-	@mkdir -p $(BUILD)
-	$(GO) test -coverprofile=$(BUILD)/cover.out ./...
-	$(GO) tool cover -func=$(BUILD)/cover.out | tee $(BUILD)/cover.txt | tail -n 1
 
 # The same sources make the same pages: scdoc writes this day into them.
 docs: export SOURCE_DATE_EPOCH ?= $(shell git --git-dir=.git log -1 --format=%ct 2>/dev/null || stat -c %Y go.mod)
@@ -274,9 +300,8 @@ $(BUILD)/promtool/usr/bin/promtool:
 	apt-get download -qq promtool 2>/dev/null || apt-get download -qq -o APT::Sandbox::User=root prometheus; \
 	dpkg-deb --fsys-tarfile ./*.deb | tar -x ./usr/bin/promtool; rm ./*.deb
 
-# ---- with root: real systemd ---------------------------------------------------------
+##@ Tests on real nodes
 
-LAB_TOOLS := systemd-nspawn=systemd-container debootstrap=debootstrap nft=nftables ip=iproute2
 TEST_TOOLS := $(BUILD_TOOLS) $(LAB_TOOLS) dbus-daemon=dbus c++=g++ valgrind=valgrind \
   /usr/lib/python3/dist-packages/dbus=python3-dbus /usr/lib/python3/dist-packages/gi=python3-gi \
   ipmi_sim=openipmi ipmitool=ipmitool
@@ -284,22 +309,32 @@ LINT_TOOLS := mandoc=mandoc mypy=mypy
 ALL_TOOLS  := $(TEST_TOOLS) $(LINT_TOOLS) /usr/sbin/fence_virsh=fence-agents \
   rumur=rumur lintian=lintian rpm=rpm chromium-headless-shell=chromium-headless-shell
 
-# Go needs the certificates to download modules.
+# Go needs the certificates to download modules. The owner of the clone must still be able to run "make deb" afterwards.
 .PHONY: root
 root:
-	@if test "$$(id -u)" != 0; then echo "This needs root, for containers with a systemd of their own: sudo make $(MAKECMDGOALS)" >&2; exit 1; fi
+	@if test "$$(id -u)" != 0; then echo "This needs root, for containers with a systemd of their own: sudo make $(TYPED)" >&2; exit 1; fi
+	@test -d build || { mkdir build; chown --reference=. build || :; }
 	$(call install_missing,update-ca-certificates=ca-certificates)
 
+# The first prerequisite of each target that boots nodes. A user without root gets the advice of "root".
+.PHONY: usable
+usable:
+	@reason=$$($(UNUSABLE)); if test -n "$$reason" && test "$$(id -u)" = 0; then \
+	  echo "Nodes cannot run here: $$reason."; \
+	  echo "$(LAB_ADVICE)."; \
+	  echo 'These need no nodes: "make check", "make test STAGE=unit", "make simulate", and "make demo" with a simulated primary.'; \
+	  exit 1; fi >&2
+
 .PHONY: tools
-tools: root ## install what "make test" needs, as root on Debian
+tools: root
 	$(call install_missing,$(TEST_TOOLS))
 
 .PHONY: lint-tools
-lint-tools: root ## install what the linters of the man pages, Python and JavaScript need, as root on Debian
+lint-tools: root
 	$(call install_missing,$(LINT_TOOLS))
 
 .PHONY: all-tools
-all-tools: root ## install the Debian packages of "make test-all", as root
+all-tools: root
 	$(call install_missing,$(ALL_TOOLS))
 
 .PHONY: deps
@@ -310,10 +345,6 @@ $(BUILD)/browser/node_modules/.package-lock.json: integration/browser/package-lo
 	@mkdir -p $(BUILD)/browser && touch $(BUILD)/browser/go.mod && cp integration/browser/package*.json $(BUILD)/browser/
 	@npm ci --prefix $(BUILD)/browser --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null
 	@touch $@
-
-.PHONY: lab
-lab: deps
-	@$(GO) run ./integration/cmd/lab prepare
 
 # Only the command line sets these, so that a variable of the environment cannot shorten a run.
 STAGE   :=
@@ -332,13 +363,20 @@ define run_suite
 	  -stage $(call quoted,STAGE) -package $(call quoted,PACKAGE) -test $(call quoted,TEST)
 endef
 
+# Of single stages, only these boot nodes or install Debian for them.
+USABLE_FOR_STAGE = $(if $(filter-out images% nodes% clusters timing,$(STAGE)),,usable)
+
 .PHONY: test
-test: root ## unit tests, simulations and the main stories on real nodes, as root; under 20 minutes, or only one STAGE
+test: $(USABLE_FOR_STAGE) root ## unit tests, simulations and the main stories on real nodes, as root; under 20 minutes, or only one STAGE
 	$(call run_suite,$(if $(filter yes,$(LINTERS)),-linters))
 
 .PHONY: test-all
-test-all: root ## also the linters and all other tests with fixed seeds, as root; about an hour
+test-all: $(USABLE_FOR_STAGE) root ## also the linters and all other tests with fixed seeds, as root; about an hour
 	$(call run_suite,-all)
+
+.PHONY: lab
+lab: usable deps ## install the tools and the root file systems for tests that you run with "go test", as root
+	@$(GO) run ./integration/cmd/lab prepare
 
 .PHONY: bench
 bench: lab ## the figures that matter, each beside a reference in the same run, as root; 8 minutes (BENCH=-all: two hours)
@@ -347,41 +385,5 @@ bench: lab ## the figures that matter, each beside a reference in the same run, 
 .PHONY: compare
 compare: lab ## the same faults against cssc, keepalived and Pacemaker, as root; COMPARE has the arguments
 	$(GO) run ./integration/cmd/compare $(COMPARE)
-
-# $(call play_demo,STORY): the demo prepares the rest itself. The lab compiles sooner than the demo, so it begins to install Debian.
-define play_demo
-	$(call install_missing,$(LAB_TOOLS))
-	@echo "Compiling the demo, which takes about a minute the first time ..."
-	@$(GO) build -o $(BUILD)/lab ./integration/cmd/lab
-	@$(BUILD)/lab base & trap wait EXIT; $(GO) run ./integration/cmd/demo -story $(1)
-endef
-
-.PHONY: demo
-demo: root ## a first callback, a web page that survives a power cut, then more faults and PostgreSQL, in containers, as root
-	$(call play_demo,all)
-
-.PHONY: demo-callback
-demo-callback: root ## only the first story of the README: a callback on one machine
-	$(call play_demo,callback)
-
-.PHONY: demo-web
-demo-web: root ## only the second story of the README: nginx behind one address
-	$(call play_demo,web)
-
-.PHONY: demo-cluster
-demo-cluster: root ## only the story of a service pair on three nodes
-	$(call play_demo,cluster)
-
-.PHONY: demo-database
-demo-database: root ## only the story with PostgreSQL: a client, one address, and a master that loses its power
-	$(call play_demo,database)
-
-.PHONY: ci
-ci: ## exactly what the CI machine runs
-	@.ci/run
-
-.PHONY: clean
-clean: ## remove build/; the lab's root file systems stay in $(CSSC_LAB_CACHE)
-	rm -rf $(BUILD)
 
 include integration/trials.mk

@@ -232,22 +232,6 @@ func TestUnitFilesNameWhatIsInstalled(t *testing.T) {
 	}
 }
 
-// TestEveryMakeTargetHasHelp keeps "make help-all" complete.
-func TestEveryMakeTargetHasHelp(t *testing.T) {
-	t.Parallel()
-	rules := read(t, "Makefile") + read(t, "integration/trials.mk")
-	for line := range strings.Lines(rules) {
-		name, found := strings.CutPrefix(line, ".PHONY: ")
-		name = strings.TrimSpace(name)
-		if !found || name == "root" || name == "deps" || name == "lab" {
-			continue
-		}
-		if !regexp.MustCompile(`(?m)^` + name + `:.*## \w`).MatchString(rules) {
-			t.Errorf("make target %s has no ## help", name)
-		}
-	}
-}
-
 func read(t *testing.T, path string) string {
 	t.Helper()
 

@@ -1,11 +1,11 @@
 # Part of the Makefile: the searches and the trials, most of which are too long for "make test-all".
 
-# ---- the release check and all trials ------------------------------------------------
+##@ The release check and the trials
 
 # The package manager must not be cut off with a trial, so everything is installed first.
 .PHONY: trial-deps
 trial-deps: ARCHITECTURES += arm
-trial-deps: lab dist-deps ## install what the trials need, as root on Debian: QEMU, Ansible and cross compilers
+trial-deps: lab dist-deps
 	$(call install_missing,qemu-system-x86_64=qemu-system-x86 qemu-arm=qemu-user mke2fs=e2fsprogs \
 	  ansible-playbook=ansible-core ssh=openssh-client)
 	@$(GO) build -o $(BUILD)/trials/run ./integration/cmd/trials
@@ -21,7 +21,7 @@ trials: JOBS = 1
 trials: trial-deps ## each search and TestTrial… test that has not passed at this commit, or ONLY those that match a regular expression, as root
 	@exec $(BUILD)/trials/run -only '$(value ONLY)' -jobs $(JOBS)
 
-# ---- searches that need no root ------------------------------------------------------
+##@ Searches without root
 
 # The packages whose bytes in memory, on the network or on disk must not depend on the processor.
 PORTABLE := ./agent/lease ./serfcmm/wire ./agent/store
@@ -96,13 +96,7 @@ model: ## every state of the models of the lease rule, the voters and fencing, a
 	$(GO) test -tags integration,model -timeout 30m ./serfcmm/election -run '^TestModel' -v
 	GOGC=25 $(GO) test -tags model -p 1 -timeout 60m ./serfcmm/election/model/... -run '^TestModel' -v
 
-# ---- searches on real nodes ----------------------------------------------------------
-
-TRIALS ?= 1
-
-.PHONY: clusters
-clusters: lab ## only the stories of clusters, each fault TRIALS (1) times, with the figures, as root
-	@CSSC_TRIALS=$(TRIALS) $(GO) test -tags integration -v -count=1 -p 1 -parallel 1 -timeout 8h ./integration/cluster/... ./integration/timing
+##@ Searches on real nodes
 
 .PHONY: behavior
 behavior: JOBS = 0

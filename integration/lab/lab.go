@@ -93,7 +93,7 @@ func (l *Lab) build(ctx context.Context) error {
 		}
 	}
 	if err := syscall.Mount("cssc-lab", l.folder, "tmpfs", 0, "size=4g,mode=0755"); err != nil {
-		return fmt.Errorf("mount tmpfs: %w", err)
+		return fmt.Errorf("mount tmpfs: %w; nodes need a machine, a virtual machine or a privileged container", err)
 	}
 	if err := os.Mkdir(l.Shared(), 0o755); err != nil {
 		return err

@@ -17,13 +17,13 @@ import (
 // demoLimit bounds a whole demo on a busy machine.
 const demoLimit = 15 * time.Minute
 
-// TestDemoRunsToTheEnd runs the demo with nginx, on one node and on a cluster. The program checks every
+// TestDemoRunsToTheEnd plays the README's stories, and those of a node and a cluster. The program checks every
 // exit status itself. This test checks its last lines, and that the clients of the cluster found all
 // acknowledged entries after each step.
 func TestDemoRunsToTheEnd(t *testing.T) {
 	t.Parallel()
 	runDemos(t, map[string][]string{
-		"web":        {"-story", "web", "-suite", lab.Bookworm},
+		"README":     {"-suite", lab.Bookworm},
 		lab.Bookworm: {"-story", "node", "-suite", lab.Bookworm},
 		"cluster":    {"-story", "cluster"},
 	})
@@ -45,10 +45,29 @@ func runDemos(t *testing.T, stories map[string][]string) {
 			if err != nil || !strings.Contains(output, "The demo took ") {
 				t.Errorf("demo %v: %v\n%s", args, err, output)
 			}
-			if name == "cluster" {
+			switch name {
+			case "README":
+				checkSummary(t, output)
+			case "cluster":
 				checkPairOutput(t, output)
 			}
 		})
+	}
+}
+
+// checkSummary checks the length and the end of the default demo. The progress of the preparation depends on the caches.
+func checkSummary(t *testing.T, output string) {
+	t.Helper()
+	const mostLines = 270
+	_, stories, _ := strings.Cut(output, "━━ A primary")
+	stories, summary, _ := strings.Cut(stories, "━━ What you have seen")
+	if lines := strings.Count(stories, "\n"); lines > mostLines {
+		t.Errorf("the stories have %d lines, want at most %d", lines, mostLines)
+	}
+	for _, want := range []string{"a primary", "lost its power", "STORY=cluster", "STORY=node", "STORY=database"} {
+		if !strings.Contains(summary, want) {
+			t.Errorf("the summary lacks %q:\n%s", want, summary)
+		}
 	}
 }
 

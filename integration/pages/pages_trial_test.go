@@ -33,7 +33,7 @@ func TestTrialReadmeOnEveryNodeGivesNoSecondMaster(t *testing.T) {
 	}
 	l.Isolate(t, l.Nodes()[2])
 	for _, node := range l.Nodes() {
-		manual.OpenSection(t, l, "README.md", nginxSection).TypeRestOn(node, check)
+		manual.OpenSection(t, l, "README.md", manual.NginxSection).TypeRestOn(node, check)
 	}
 	l.Heal(t)
 

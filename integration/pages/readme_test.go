@@ -6,6 +6,7 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -16,11 +17,8 @@ import (
 	"github.com/cssc-ha/cssc/integration/manual"
 )
 
-// nginxSection is the part of the README that sets up a cluster.
-const nginxSection = "nginx behind one address"
-
-// bootBareNodes boots three nodes without cssc. nginx runs on them, as after its installation, and root's home directory has
-// the packages that the other tests build too.
+// bootBareNodes boots three nodes without cssc. nginx runs on them, as after its installation, and root's home directory
+// stands for the clone. It has the primary, and the packages that the other tests build too.
 func bootBareNodes(t *testing.T) *lab.Lab {
 	t.Helper()
 
@@ -38,8 +36,9 @@ func bootBareNodesOf(t *testing.T, suite, version string) *lab.Lab {
 	for range 3 {
 		node := l.Node(t, lab.NodeConfig{Suite: suite, Extra: lab.WithNginx})
 		for _, file := range files {
-			node.Copy(t, file, "/root/"+filepath.Base(file))
+			node.Copy(t, file, filepath.Join(manual.Clone, "build/deb", filepath.Base(file)))
 		}
+		manual.CopyPrimary(t, node)
 		// The lab has no uplink for the recommended packages.
 		node.WriteFile(t, "/etc/apt/apt.conf.d/lab", "APT::Install-Recommends false;\nAPT::Get::Assume-Yes true;\n")
 		node.PowerOn(t)
@@ -56,6 +55,18 @@ func requireNginxEverywhere(t *testing.T, l *lab.Lab) {
 	t.Helper()
 	for _, node := range l.Nodes() {
 		harness.AwaitOutput(t, node, "SubState=running", "systemctl", "show", "-p", "SubState", "nginx.service")
+	}
+}
+
+// requireDoorOnlyOn waits until the README's primary is promoted on the master, and a standby on the other nodes.
+func requireDoorOnlyOn(t *testing.T, l *lab.Lab, master *lab.Node) {
+	t.Helper()
+	for _, node := range l.Nodes() {
+		want := "standby"
+		if node == master {
+			want = "primary"
+		}
+		harness.AwaitOutput(t, node, want, "sh", "-c", "cd /run/door && if test -e open; then echo primary; else echo standby; fi")
 	}
 }
 
@@ -84,8 +95,8 @@ func requireSwitchoverUnderRequest(t *testing.T, l *lab.Lab, master *lab.Node) {
 // TestFiveCommandsSurviveAPowerCut
 //
 // Goal: the README leads from three bare nodes to a page that a client gets again after the master has lost its power.
-// Method: the README's commands install the built packages, try a callback on the first node alone, and set up Debian's nginx.
-// Each node's page then has its name.
+// Method: the README's commands install the built packages, try a primary on the first node alone, and set up Debian's nginx.
+// Each node's page then has its name. The primary is added to the cluster, and must follow the master.
 func TestFiveCommandsSurviveAPowerCut(t *testing.T) {
 	t.Parallel()
 	followREADME(t, bootBareNodes(t))
@@ -94,18 +105,22 @@ func TestFiveCommandsSurviveAPowerCut(t *testing.T) {
 func followREADME(t *testing.T, l *lab.Lab) {
 	t.Helper()
 	reader := manual.Open(t, l, "README.md", "pc#", "n1#")
-	reader.TypeUntil(nginxSection)
+	reader.TypeUntil(manual.NginxSection)
 	harness.AwaitOutput(t, l.Nodes()[0], "state=down", "cssc", "status")
-	harness.Shell(t, l.Nodes()[0], "cssc start && cssc service remove hello --yes")
+	harness.Shell(t, l.Nodes()[0], "cssc start && cssc service remove door --yes")
 	reader.TypeRest()
+	copyDoor := strings.TrimPrefix(manual.Line(t, "README.md", "pc# cp "), "pc# ")
 	for _, node := range l.Nodes() {
+		harness.Shell(t, node, "cd; "+copyDoor)
 		node.WriteFile(t, "/var/www/html/index.html", node.Name)
 	}
+	harness.Shell(t, l.Nodes()[0], strings.TrimPrefix(manual.Line(t, "README.md", "pc# cssc service add"), "pc# "))
 	first := fixture.AwaitPage(t, l, l.Nodes()...)
 	requireSwitchoverUnderRequest(t, l, first)
 	master := fixture.AwaitPage(t, l, slices.DeleteFunc(l.Nodes(), func(node *lab.Node) bool { return node == first })...)
 	requireNginxEverywhere(t, l)
 	harness.AwaitOutput(t, master, "status 0", "sh", "-c", "cssc status --check; echo status $?")
+	requireDoorOnlyOn(t, l, master)
 
 	master.PowerCut(t)
 	cut := lab.Now()
@@ -116,4 +131,5 @@ func followREADME(t *testing.T, l *lab.Lab) {
 	master.Run(t, "cssc", "status", "--wait")
 	requireNginxEverywhere(t, l)
 	fixture.AwaitPage(t, l, next)
+	requireDoorOnlyOn(t, l, next)
 }

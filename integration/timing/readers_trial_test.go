@@ -18,12 +18,12 @@ import (
 )
 
 // Goal: ordinary users may read as much as they like; the master stays master, and root's requests to other nodes are
-// answered. "make clusters" tries it with the shortest lease.
+// answered. With CSSC_TRIALS set, it tries that with the shortest lease.
 // Method: a full history on every node, and on the master eight loops of another user that read status and history and ask
 // a silent node for its status.
 func TestTrialReadersCostNoLease(t *testing.T) {
 	lease, rounds := 2*time.Second, 2
-	if os.Getenv("CSSC_TRIALS") != "" { // a lease of 250 ms needs a machine without other work: make clusters
+	if os.Getenv("CSSC_TRIALS") != "" { // a lease of 250 ms needs a machine without other work
 		lease, rounds = 250*time.Millisecond, 10
 	}
 	f := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3}, lease)

@@ -33,6 +33,8 @@ type demo struct {
 	// readServiceLog returns the services' records.
 	readServiceLog func() string
 	shown          int
+	// conclusions has what the stories have shown, for the summary.
+	conclusions []string
 	// since is the start of the current step.
 	since time.Time
 	// interactive is true on a terminal, for color and progress.
@@ -55,6 +57,10 @@ func (d *demo) chapter(format string, args ...any) {
 }
 
 func (d *demo) printf(format string, args ...any) { fmt.Printf("   "+format+"\n", args...) }
+
+func (d *demo) conclude(format string, args ...any) {
+	d.conclusions = append(d.conclusions, fmt.Sprintf(format, args...))
+}
 
 // run runs a command in the node on a terminal and shows its output. Another exit status than the expected
 // one ends the demo.

@@ -1,13 +1,13 @@
 // Command demo shows cssc on real nodes, with real output, in five stories:
 //
-//   - callback: the commands of the README register a callback on one machine, which then shuts down and starts again.
+//   - primary: the commands of the README run a primary on one machine, which then shuts down and starts again.
 //   - web: the commands of the README put nginx behind one address, and the page survives a power cut.
 //   - cluster: the service pair of contrib/examples/tally goes through a switchover, a power cut, an isolated master, a lock, a
 //     rolling reboot and a shutdown of all nodes, while clients write all the time and nothing is lost.
 //   - node: services start level by level, one of them fails and recovers, and the node stops them in reverse order and reboots.
 //   - database: a client writes to PostgreSQL through one address while the master loses its power.
 //
-// "make demo" runs all of them. It needs root, ends by itself and cleans up.
+// "make demo" plays the first two, and "make demo STORY=NAME" any one. It needs root, ends by itself and cleans up.
 package main
 
 import (
@@ -26,15 +26,16 @@ import (
 const serviceLog = "/var/log/story"
 
 func main() {
-	stories := []string{"callback", "web", "cluster", "node", "database"}
+	known := []string{"primary", "web", "cluster", "node", "database"}
 	suite := flag.String("suite", lab.Trixie, "the node's operating system: "+strings.Join(lab.Suites(), " or "))
-	which := flag.String("story", "all", strings.Join(stories, ", ")+", or all of them")
+	which := flag.String("story", "", "play only one of "+strings.Join(known, ", ")+", instead of the first two")
 	flag.Parse()
-	if !slices.Contains(lab.Suites(), *suite) || *which != "all" && !slices.Contains(stories, *which) || flag.NArg() > 0 {
-		fmt.Fprintf(os.Stderr, "demo: want -suite %s, -story %s or all\n", strings.Join(lab.Suites(), " or "), strings.Join(stories, ", "))
+	if !slices.Contains(lab.Suites(), *suite) || *which != "" && !slices.Contains(known, *which) || flag.NArg() > 0 {
+		fmt.Fprintf(os.Stderr, "demo: the stories are %s; the suites are %s\n", strings.Join(known, ", "), strings.Join(lab.Suites(), ", "))
 		os.Exit(2)
 	}
-	if *which != "all" {
+	stories := known[:2]
+	if *which != "" {
 		stories = []string{*which}
 	}
 	os.Exit(lab.Main(func(ctx context.Context, t lab.TB) {
@@ -43,16 +44,33 @@ func main() {
 		for _, story := range stories {
 			d.play(story, *suite)
 		}
+		if *which == "" {
+			d.summarize()
+		}
 		d.printf("The demo took %.0f seconds and has removed its nodes.", time.Since(begin).Seconds())
 	}))
+}
+
+// summarize ends the README's stories.
+func (d *demo) summarize() {
+	d.chapter("What you have seen")
+	for _, conclusion := range d.conclusions {
+		d.printf("- %s", conclusion)
+	}
+	fmt.Println()
+	d.printf("There are three more stories:")
+	d.printf("    sudo make demo STORY=cluster     a service pair loses no write in a switchover, a power cut and a partition")
+	d.printf("    sudo make demo STORY=node        services start level by level, one fails, and all stop in reverse order")
+	d.printf("    sudo make demo STORY=database    PostgreSQL fails over while clients write")
+	fmt.Println()
 }
 
 // play prepares what a story needs, and tells it.
 func (d *demo) play(story, suite string) {
 	switch story {
-	case "callback":
+	case "primary":
 		d.prepare(lab.WithNginx, suite)
-		d.callbackStory(suite)
+		d.primaryStory(suite)
 	case "web":
 		d.prepare(lab.WithNginx, suite)
 		d.webStory(suite)

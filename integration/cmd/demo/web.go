@@ -9,11 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/integration/manual"
 )
 
-const (
-	// installation is the README's command that the demo does not type: building the packages would take more tools and time.
-	installation = "all# apt install --no-remove ./cssc_*.deb ./cssc-agent_*.deb nginx\n"
-	pageURL      = "http://192.0.2.100/"
-)
+const pageURL = "http://192.0.2.100/"
 
 // transcript prints the commands that a reader of the manual logs.
 type transcript struct{ lab.TB }
@@ -26,8 +22,11 @@ func (d *demo) webStory(suite string) {
 	l := lab.New(d.t)
 	manual.Boot(d.t, l, slices.Repeat([]lab.NodeConfig{{Suite: suite, Extra: lab.WithNginx}}, clusterSize))
 	d.printf("n1, n2 and n3 are containers with Debian %s, in which cssc and nginx are installed.", suite)
-	manual.OpenSection(transcript{d.t}, l, "README.md", "nginx behind one address", installation, "").TypeRest()
+	// Building the packages would take more tools and time.
+	skipped := manual.Line(d.t, "README.md", "all# apt install") + "\n"
+	manual.OpenSection(transcript{d.t}, l, "README.md", manual.NginxSection, skipped, "").TypeRest()
 	d.printf("nginx runs on all nodes, so only the address has to move.")
+	d.conclude("Five commands made a cluster of three machines, with nginx behind one address.")
 
 	d.chapter("Each node gets a page with its name")
 	for _, node := range l.Nodes() {
@@ -41,14 +40,17 @@ func (d *demo) webStory(suite string) {
 	cut := time.Now()
 	master.PowerCut(d.t)
 	d.node = d.requestPage(l, others(l.Nodes(), master))
-	d.printf("The page was back after %.1f s, at the same address.", time.Since(cut).Seconds())
+	outage := time.Since(cut).Seconds()
+	d.printf("The page was back after %.1f s, at the same address.", outage)
+	d.conclude("%s, the master, lost its power. %.1f s later, %s served the page at the same address.", master.Name, outage, d.node.Name)
 	d.run(0, "cssc", "status")
 
 	d.chapter("%s comes back, and %s keeps serving", master.Name, d.node.Name)
 	master.Boot(d.t)
 	d.waitStatus(d.node, master, "state=up")
 	d.run(0, "cssc", "status")
-	d.requestPage(l, l.Nodes())
+	d.requestPage(l, []*lab.Node{d.node})
+	d.conclude("%s rejoined by itself, and %s stayed master.", master.Name, d.node.Name)
 	if err := l.Close(); err != nil {
 		d.t.Fatalf("remove the nodes: %v", err)
 	}

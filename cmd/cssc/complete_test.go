@@ -23,7 +23,7 @@ import (
 func TestEveryArgumentHasCompletion(t *testing.T) {
 	t.Parallel()
 	freeArguments := []string{"cssc init", "cssc join", "cssc address add", "cssc node add", "cssc witness add", "cssc witness replace"}
-	freeValues := strings.Fields("bus check cookie current-for for grace label lag limit mac method obstacle port ready-fd reason since " +
+	freeValues := strings.Fields("bus check cookie current-for for grace label lag limit mac method obstacle plan port ready-fd reason since " +
 		"start-period state term timeout token voting-only")
 	walkCommands(rootCommand(cli.New()), func(cmd *cobra.Command) {
 		_, arguments, _ := strings.Cut(cmd.Use, " ")

@@ -72,9 +72,9 @@ func TestPlansAreRewordedOnATerminal(t *testing.T) {
 	} {
 		onTerminal(t, clitest.ScenarioDrift(), []string{"NO_COLOR=1"}, strings.Fields(args)...).WaitOutput(want)
 	}
-	r := onTerminal(t, clitest.ScenarioDrift(), nil, "__reword", "--", "switchover")
-	r.Type("release the role\rnode n3 is removed\r\x04")
-	r.WaitOutput(`"n1 gives up its role",\s+"remove the node n3"`)
+	r := onTerminal(t, clitest.ScenarioDrift(), nil, "__reword")
+	r.Type("node n3 is removed\r\x04")
+	r.WaitOutput(`"remove the node n3"`)
 }
 
 func TestLevelsAreShownOnlyIfTheyMatter(t *testing.T) {

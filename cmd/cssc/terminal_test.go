@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -108,6 +109,23 @@ func TestShutdownCanBeDeclined(t *testing.T) {
 			t.Errorf("answer %q: an operation was asked for", answer)
 		}
 		r.env.agent.mu.Unlock()
+	}
+}
+
+// TestStalePlanIsRefused changes the cluster while the question is open: the master, or only what the plan says.
+func TestStalePlanIsRefused(t *testing.T) {
+	t.Parallel()
+	for args, change := range map[string]func(*levels.Status){
+		"shutdown n3":     func(s *levels.Status) { s.Master = "n3" },
+		"fence test n3":   func(s *levels.Status) { s.Master = "n3" },
+		"lock n2 --force": func(s *levels.Status) { s.Nodes = s.Nodes[1:2] },
+	} {
+		r := onTerminal(t, clitest.ScenarioCluster(), nil, strings.Fields(args)...)
+		r.WaitOutput(`Continue\? \[y/N\] $`)
+		r.env.agent.change(change)
+		r.Type("y\r")
+		r.WaitOutput(`has changed since the plan was made`)
+		r.WaitExit(cli.Refused)
 	}
 }
 

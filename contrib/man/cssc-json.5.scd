@@ -406,6 +406,7 @@ cluster_decisions[].rule                       string, optional
 cluster_decisions[].text                       string
 cluster_decisions[].advice                     string, optional
 attention[]                                    string
+node_reasons[]                                 string, optional
 ```
 
 ## cssc nodes, registrations, members, operations
@@ -555,10 +556,13 @@ kind                                           string
 node                                           string
 mode                                           string
 result                                         string
+text                                           string, optional
 error                                          string, optional
 ```
 
 ## cssc shutdown, lock, unlock, start with --dry-run
+
+*description* is *plan* as a terminal shows it. *plan_id* is for *--plan*.
 
 ; schema: plan
 ```
@@ -566,6 +570,8 @@ kind                                           string
 node                                           string
 mode                                           string
 plan[]                                         string
+description[]                                  string, optional
+plan_id                                        string, optional
 ```
 
 ## cssc explain
@@ -870,6 +876,7 @@ missed[]                                       string
 action                                         string
 changed                                        boolean
 warnings[]                                     string
+plan_id                                        string, optional
 ```
 
 ## cssc attach

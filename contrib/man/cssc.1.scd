@@ -51,6 +51,10 @@ The help of each command says which of these it takes.
 
 *-y*, *--yes*
 	Do not ask. A command that interrupts services otherwise prints its plan and asks, but only on a terminal.
+	It refuses if the plan or the master changes before the answer.
+
+*--plan* _ID_
+	Refuse unless the plan still has this _plan\_id_ of *--dry-run --json*.
 
 *--no-wait*
 	Return as soon as the request is accepted.

@@ -83,7 +83,7 @@ func AddTermFlag(a *App, cmd *cobra.Command) func() (levels.Term, error) {
 // OperationFlags holds the common flags of the commands that request an operation.
 type OperationFlags struct {
 	DryRun, NoWait, Yes, Force bool
-	Reason                     string
+	Reason, PlanID             string
 }
 
 // Add defines the flags. forced continues "proceed even if"; an operation without it asks nothing, and has neither --force nor --yes.

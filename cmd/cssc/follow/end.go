@@ -64,7 +64,7 @@ func (f *follower) ended(operation levels.OperationView) error {
 	case operation.Result == levels.ResultDone:
 		return f.succeed(operation.Result, f.doneText(operation))
 	}
-	if err := f.document(operation.Result, operation.Error); err != nil {
+	if err := f.document(operation.Result, "", operation.Error); err != nil {
 		return err
 	}
 	hint := "details: cssc status; cssc log"
@@ -141,7 +141,7 @@ func (f *follower) held(status *levels.Status) error {
 		f.app.Printf("%s", render.RunScreen(f.app, status))
 		hints = nil // the screen shows them
 	}
-	if err := f.document(levels.ResultRunning, "held at "+render.LevelText(run)); err != nil {
+	if err := f.document(levels.ResultRunning, "", "held at "+render.LevelText(run)); err != nil {
 		return err
 	}
 
@@ -185,7 +185,7 @@ func (f *follower) unknownResult(cause error) error {
 func (f *follower) succeed(result levels.OperationResult, text string) error {
 	f.progress.PrintLines(f.app.DoneLine(text))
 	failures := f.failures()
-	if err := f.document(result, failures); err != nil || failures == "" {
+	if err := f.document(result, text, failures); err != nil || failures == "" {
 		return err
 	}
 	if f.isStep { // the removal or the join must go on, because the node has left
@@ -219,13 +219,13 @@ func (f *follower) failures() string {
 	return cli.Printable(text)
 }
 
-func (f *follower) document(outcome levels.OperationResult, text string) error {
+func (f *follower) document(outcome levels.OperationResult, achieved, failure string) error {
 	if !f.app.AsJSON {
 		return nil
 	}
 
 	return f.app.PrintJSONLine(Result{
-		Operation: f.id, Kind: f.request.Kind, Node: f.node, Mode: f.request.Mode, Result: outcome, Error: text,
+		Operation: f.id, Kind: f.request.Kind, Node: f.node, Mode: f.request.Mode, Result: outcome, Text: achieved, Error: failure,
 	})
 }
 
@@ -236,6 +236,7 @@ type Result struct {
 	Node      string                 `json:"node"`
 	Mode      levels.Mode            `json:"mode"`
 	Result    levels.OperationResult `json:"result"`
+	Text      string                 `json:"text,omitempty"`
 	Error     string                 `json:"error,omitempty"`
 }
 

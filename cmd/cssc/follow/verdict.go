@@ -85,7 +85,7 @@ func (f *follower) finish(ctx context.Context, operation levels.OperationView) e
 			result = levels.ResultFailed
 		}
 
-		return cmp.Or(f.document(result, err.Error()), err)
+		return cmp.Or(f.document(result, "", err.Error()), err)
 	}
 	operation.Ended = operation.Ended.Add(f.app.Now().Sub(began))
 

@@ -156,13 +156,13 @@ func voterProblems(status *levels.Status) []levels.Problem {
 // silenceProblems names the missing nodes that no other problem names.
 func silenceProblems(status *levels.Status, skipVoters bool) []levels.Problem {
 	names := NodeNames(Agents(status), func(n levels.NodeView) bool { return IsSilent(n) && (!skipVoters || !n.Vote) && !HasNotJoined(n) })
-	switch front := "no messages from " + JoinNodes(names, ", "); len(names) {
+	switch len(names) {
 	case 0:
 		return nil
 	case 1:
-		return []levels.Problem{levels.NewProblem(levels.ProblemNodeSilent, front+": the node is down or unreachable").WithNode(names[0])}
+		return []levels.Problem{advise(advice.NodeSilent, names[0]).WithNode(names[0])}
 	default:
-		return []levels.Problem{levels.NewProblem(levels.ProblemNodeSilent, front+": the nodes are down or unreachable")}
+		return []levels.Problem{advise(advice.NodesSilent, JoinNodes(names, ", "))}
 	}
 }
 

@@ -43,7 +43,7 @@ func TestAttentionHasKindsAndCommands(t *testing.T) {
 			failed := levels.Participant{Kind: levels.KindMember, Name: "web.service", Outcome: levels.OutcomeFailed}
 			s.Run = &levels.RunView{Sequence: levels.Init, Phase: levels.PhaseHeld, Participants: []levels.Participant{failed}}
 		}, []string{`held error n2 web.service ["cssc sequence retry init" "cssc sequence skip init" "cssc sequence abort init"]`}},
-		"one node silent": {func(s *levels.Status) { s.Nodes[2].Alive = false }, []string{`node-silent warning n3  []`, noFailover}},
+		"one node silent": {func(s *levels.Status) { s.Nodes[2].Alive = false }, []string{`node-silent warning n3  ["cssc explain n3"]`, noFailover}},
 		"outage":          {func(s *levels.Status) { s.Outage = "n1: check web fails" }, []string{`service-down error   ["cssc explain"]`}},
 		"stopped by hand": {func(s *levels.Status) {
 			s.Services = []levels.ServiceView{

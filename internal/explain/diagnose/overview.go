@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -168,4 +170,15 @@ func (o *Overview) sort() {
 		return cmp.Or(cmp.Compare(group(a), group(b)), cmp.Compare(level(a), level(b)), cmp.Compare(a.Name, b.Name))
 	})
 	slices.SortStableFunc(o.Checks, func(a, b NodeCheck) int { return cmp.Compare(a.Name, b.Name) })
+}
+
+// Doubts returns a problem for each check of a standby that gets errors in its start period. That is no fault yet, so the other agents
+// do not know it. The master reports its own checks as an outage.
+func (o *Overview) Doubts(here *levels.Status) []levels.Problem {
+	return lists.FilterMap(o.Checks, func(check NodeCheck) (levels.Problem, bool) {
+		isInDoubt := check.State == levels.CheckUnknown && (check.AnswersWrongly || check.IsNotServing)
+		isOfStandby := check.Group == here.Group && check.Node != here.Master
+
+		return advise(advice.CheckInDoubt, check.Node, check.Name, check.Output).WithNode(check.Node), isInDoubt && isOfStandby
+	})
 }

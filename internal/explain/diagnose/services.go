@@ -95,7 +95,11 @@ func fitnessProblems(status *levels.Status) []levels.Problem {
 			return !node.Self || fault.Kind == levels.FaultCheck || fault.Kind == levels.FaultStart || isAbsentComponent(status, fault)
 		})
 		if len(faults) > 0 && node.Alive && (node.Eligible || node.Self) {
-			list = append(list, advise(advice.NodeUnfit, node.Node, levels.DescribeFaults(faults)).WithNode(node.Node))
+			problem := advise(advice.NodeUnfit, node.Node, levels.DescribeFaults(faults))
+			if slices.ContainsFunc(faults, func(fault levels.Fault) bool { return fault.Kind == levels.FaultStart }) {
+				problem.Commands = append(problem.Commands, advice.Retry+" promote")
+			}
+			list = append(list, problem.WithNode(node.Node))
 		}
 	}
 

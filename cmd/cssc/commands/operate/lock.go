@@ -29,7 +29,7 @@ func roleCommand(a *cli.App, name, short string, kind levels.OperationKind, forc
 			return operate(cmd.Context(), a, flags, dbusapi.OperationRequest{Kind: kind, Node: levels.NodeID(cli.FirstArgument(args))})
 		},
 	}
-	flags.Add(cmd, forced)
+	addFlags(cmd, &flags, forced)
 
 	return cmd
 }

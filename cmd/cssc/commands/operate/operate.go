@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/follow"
 	"github.com/cssc-ha/cssc/cmd/cssc/internal/wording"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -22,6 +23,12 @@ func Commands(a *cli.App) []*cobra.Command {
 		shutdownCommand(a), rebootCommand(a), startCommand(a), switchoverCommand(a), lockCommand(a), unlockCommand(a),
 		operationsCommand(a), rewordCommand(a),
 	}
+}
+
+// addFlags is cli.OperationFlags.Add with --plan.
+func addFlags(cmd *cobra.Command, flags *cli.OperationFlags, forced string) {
+	flags.Add(cmd, forced)
+	cli.AddPlanFlag(cmd, &flags.PlanID)
 }
 
 // noSuccessor is what --force overrides.
@@ -38,17 +45,21 @@ func operate(ctx context.Context, a *cli.App, flags cli.OperationFlags, wanted d
 	}
 
 	return a.WithAgent(ctx, limit, func(ctx context.Context, agent *cli.Agent) error {
-		if flags.DryRun || a.AsksFirst(flags.Yes) {
-			plan, err := planOf(ctx, a, agent, wanted)
+		if flags.DryRun {
+			plan, err := planOf(ctx, agent, wanted)
 			if err != nil {
-				return cli.Prefixed(follow.RequestText(wanted), err)
-			}
-			if flags.DryRun {
-				return a.PrintResult(PlanDocument{wanted.Kind, string(wanted.Node), wanted.Mode, plan}, "%s", a.PlanText("", plan))
-			}
-			if err := confirmOperation(ctx, a, flags.Yes, wanted, plan); err != nil {
 				return err
 			}
+
+			return a.PrintResult(plan, "%s", a.PlanText("", plan.shown(a)))
+		}
+		what := strings.Replace(follow.RequestText(wanted), levels.OperationDisqualify.String(), "lock", 1)
+		if err := a.ConfirmCurrentPlan(ctx, flags, what, func() ([]string, string, error) {
+			plan, err := planOf(ctx, agent, wanted)
+
+			return plan.shown(a), plan.ID, err
+		}); err != nil {
+			return err
 		}
 		if !flags.NoWait {
 			return follow.Operation(ctx, a, agent, wanted)
@@ -66,50 +77,50 @@ func operate(ctx context.Context, a *cli.App, flags cli.OperationFlags, wanted d
 	})
 }
 
-func planOf(ctx context.Context, a *cli.App, agent *cli.Agent, wanted dbusapi.OperationRequest) ([]string, error) {
-	plan, err := agent.PlanOperation(ctx, wanted)
-	if err == nil && a.Rewords() {
-		plan = reword(ctx, agent, wanted.Kind.String(), wanted.Node, plan)
+func planOf(ctx context.Context, agent *cli.Agent, wanted dbusapi.OperationRequest) (PlanDocument, error) {
+	plan, planErr := agent.PlanOperation(ctx, wanted)
+	status, statusErr := agent.Status(ctx)
+	if err := cmp.Or(planErr, statusErr); err != nil {
+		return PlanDocument{}, cli.Prefixed(follow.RequestText(wanted), err)
+	}
+	plan = append(plan, overridden(ctx, agent, wanted)...)
+	actor := cmp.Or(wanted.Node, status.Node)
+	if wanted.Kind == levels.OperationSwitchover {
+		actor = cmp.Or(status.Master, "the master")
+	}
+	description := wording.Operation(string(actor), plan)
+	if wanted.Kind == levels.OperationClusterShutdown {
+		description = append(description, levels.PlanWarning+"the service ends on all nodes")
 	}
 
-	return plan, err
+	return PlanDocument{wanted.Kind, string(wanted.Node), wanted.Mode, plan, description, cli.PlanID(status.Master, description)}, nil
 }
 
-// confirmOperation is ConfirmPlan with the name of the command.
-func confirmOperation(ctx context.Context, a *cli.App, yes bool, wanted dbusapi.OperationRequest, plan []string) error {
-	if wanted.Kind != levels.OperationDisqualify {
-		return a.ConfirmPlan(ctx, yes, follow.RequestText(wanted), plan)
+// overridden returns a warning for each objection that --force removes from the plan.
+func overridden(ctx context.Context, agent *cli.Agent, wanted dbusapi.OperationRequest) []string {
+	if !wanted.Force || wanted.Cancels {
+		return nil
+	}
+	wanted.Force = false
+	obstacles, err := agent.ListObstacles(ctx, wanted)
+	if err != nil { // such as another operation, which a forced shutdown replaces
+		obstacles = []levels.Problem{{Text: err.Error()}}
 	}
 
-	return a.ConfirmPlan(ctx, yes, "lock"+cli.Optional(" ", string(wanted.Node)), plan)
+	return lists.Map(obstacles, func(p levels.Problem) string {
+		return levels.PlanWarning + "forced despite an objection" + cli.Optional(" to ", string(p.Node)) + ": " + p.Text
+	})
 }
 
-// reword names the node that acts in each step. It keeps the plan if that node is unknown.
-func reword(ctx context.Context, agent *cli.Agent, kind string, node levels.NodeID, plan []string) []string {
-	status, err := agent.Status(ctx)
-	if err != nil {
-		return plan
-	}
-	if kind == levels.OperationSwitchover.String() {
-		node = cmp.Or(status.Master, "the master")
-	}
-
-	return wording.Operation(string(cmp.Or(node, status.Node)), plan)
-}
-
-// rewordCommand gives Cockpit the wording of a terminal. It filters the lines of a plan; that of an edit has no OPERATION.
+// rewordCommand gives Cockpit the wording of a terminal. It filters the lines of the plan of an edit.
 func rewordCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "__reword [OPERATION] [NODE]", Hidden: true,
-		RunE: a.OnAgent(cli.CallTimeout, func(ctx context.Context, agent *cli.Agent, args []string) error {
+		Use: "__reword", Hidden: true,
+		RunE: func(*cobra.Command, []string) error {
 			text, err := io.ReadAll(a.In)
-			plan := wording.Change(strings.Split(string(text), "\n"))
-			if len(args) > 0 {
-				plan = reword(ctx, agent, args[0], levels.NodeID(cli.FirstArgument(args[1:])), plan)
-			}
 
-			return cmp.Or(err, a.PrintJSON(plan))
-		}),
+			return cmp.Or(err, a.PrintJSON(wording.Change(strings.Split(string(text), "\n"))))
+		},
 	}
 }
 
@@ -119,4 +130,15 @@ type PlanDocument struct {
 	Node string               `json:"node"`
 	Mode levels.Mode          `json:"mode"`
 	Plan []string             `json:"plan"`
+	// Description is Plan in the words of a terminal.
+	Description []string `json:"description,omitempty"`
+	ID          string   `json:"plan_id,omitempty"`
+}
+
+func (d PlanDocument) shown(a *cli.App) []string {
+	if a.Rewords() {
+		return d.Description
+	}
+
+	return d.Plan
 }

@@ -49,7 +49,7 @@ func rebootCommand(a *cli.App) *cobra.Command {
 			return operate(cmd.Context(), a, flags, wanted)
 		},
 	}
-	flags.Add(cmd, "no other node can run the master's services;\nwait for no check")
+	addFlags(cmd, &flags, "no other node can run the master's services;\nwait for no check")
 	cmd.Flags().StringArrayVar(&run, "run", nil, "run this oneshot `UNIT` on each node before its reboot, and stop if it fails")
 	cli.SetCompletion(cmd, "run", cli.CompleteListed(a.Units.Attachable))
 	cmd.Flags().BoolVar(&wanted.Cancels, "cancel", false, "end the rolling reboot in progress before its next node;\nwith --force, end it now")

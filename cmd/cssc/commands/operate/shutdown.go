@@ -43,7 +43,7 @@ func shutdownCommand(a *cli.App) *cobra.Command {
 			return operate(cmd.Context(), a, flags, dbusapi.OperationRequest{Kind: kind, Node: levels.NodeID(cli.FirstArgument(args)), Mode: mode})
 		},
 	}
-	flags.Add(cmd, noSuccessor+";\nwith --all, even without a master or in another operation")
+	addFlags(cmd, &flags, noSuccessor+";\nwith --all, even without a master or in another operation")
 	set := cmd.Flags()
 	set.BoolVar(&all, "all", false, "shut down every node in order, the master last")
 	set.BoolVar(&endings[levels.ModeReboot], "reboot", false, "then reboot (the default)")

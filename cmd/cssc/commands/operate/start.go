@@ -29,7 +29,7 @@ func startCommand(a *cli.App) *cobra.Command {
 			return operate(cmd.Context(), a, flags, dbusapi.OperationRequest{Kind: levels.OperationStart, IsOfAll: all})
 		},
 	}
-	flags.Add(cmd, "")
+	addFlags(cmd, &flags, "")
 	cmd.Flags().BoolVar(&all, "all", false, "also start the other nodes, after cssc shutdown --all --noboot")
 
 	return cmd

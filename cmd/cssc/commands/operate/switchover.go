@@ -40,7 +40,7 @@ func switchoverCommand(a *cli.App) *cobra.Command {
 			return operate(cmd.Context(), a, flags, dbusapi.OperationRequest{Kind: levels.OperationSwitchover, To: levels.NodeID(to)})
 		},
 	}
-	flags.Add(cmd, noSuccessor)
+	addFlags(cmd, &flags, noSuccessor)
 	cmd.Flags().StringVar(&to, "to", "", "the `NODE` that takes over; default: the vice")
 	cli.SetCompletion(cmd, "to", cli.CompleteNodes(a, successor))
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
@@ -19,27 +20,34 @@ type ResumeDocument struct {
 	Action   string   `json:"action"`
 	Changed  bool     `json:"changed"`
 	Warnings []string `json:"warnings"`
+	PlanID   string   `json:"plan_id,omitempty"`
 }
 
 func resumeCommand(a *cli.App) *cobra.Command {
-	var yes bool
+	var flags cli.OperationFlags
 	cmd := &cobra.Command{
 		Use:   "resume",
 		Short: "End the pause",
 		Long: "End the pause. The cluster then acts on the faults that it has only reported, as on_member_failure says. " +
 			"If there are any, this command lists them and asks first.",
 		Example: "  cssc resume",
-		RunE: a.OnStatus(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status, _ []string) error {
-			return resume(ctx, a, agent, status, yes)
+		RunE: a.OnAgent(cli.OperationTimeout, func(ctx context.Context, agent *cli.Agent, _ []string) error {
+			return resume(ctx, a, agent, flags)
 		}),
 	}
-	cli.AddYesFlag(cmd, &yes)
+	cli.AddYesFlag(cmd, &flags.Yes)
+	cli.AddDryRunFlag(cmd, &flags.DryRun)
+	cli.AddPlanFlag(cmd, &flags.PlanID)
 
 	return cmd
 }
 
-func resume(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.Status, yes bool) (err error) {
+func planResume(ctx context.Context, a *cli.App, agent *cli.Agent) (ResumeDocument, error) {
 	document := ResumeDocument{Action: "resume"}
+	status, err := agent.Status(ctx)
+	if err != nil {
+		return document, err
+	}
 	warningsOf := func(own *cli.App, status *levels.Status) (warnings []string, _ error) {
 		if status.Pause != nil {
 			warnings = resumeWarnings(diagnose.NewOverview(status, cli.AskNodes(ctx, own, status)))
@@ -53,9 +61,28 @@ func resume(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.St
 			document.Warnings = append(document.Warnings, "group "+answer.Group+": "+advice.InGroup(answer.Group, warning))
 		}
 	}
-	if err := a.ConfirmPlan(ctx, yes || len(document.Warnings) == 0, "resume", document.Warnings); err != nil {
+	document.Changed = status.Pause != nil
+	document.PlanID = cli.PlanID(status.Master, lists.Map(document.Warnings, func(text string) string { return levels.PlanWarning + text }))
+
+	return document, nil
+}
+
+func resume(ctx context.Context, a *cli.App, agent *cli.Agent, flags cli.OperationFlags) error {
+	document, err := planResume(ctx, a, agent)
+	if err != nil {
 		return err
 	}
+	if flags.DryRun {
+		return a.PrintResult(document, "end the pause, if there is one\n%s", a.PlanText(levels.PlanWarning, document.Warnings))
+	}
+	if err := a.ConfirmCurrentPlan(ctx, flags, "resume", func() ([]string, string, error) {
+		current, err := planResume(ctx, a, agent)
+
+		return current.Warnings, current.PlanID, err
+	}); err != nil {
+		return err
+	}
+	document.PlanID = ""
 	if document.Changed, err = agent.Resume(ctx); err != nil {
 		return cli.Prefixed("resume", err)
 	}
@@ -63,7 +90,7 @@ func resume(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.St
 		return a.PrintResult(document, "nothing to change: %s is not paused\n", scope(a))
 	}
 	warnings := ""
-	if !a.AsksFirst(yes) {
+	if !a.AsksFirst(flags.Yes) {
 		warnings = a.PlanText("warning: ", document.Warnings)
 	}
 

@@ -54,9 +54,6 @@ func attentionScreen(a *cli.App, status *levels.Status) string {
 	var screen strings.Builder
 	p := a.Paint()
 	for _, item := range append(diagnose.Standing(status), diagnose.OfGroups(status)...) {
-		if item.Kind == levels.ProblemNodeSilent {
-			item.Text += "; to repair or replace: cssc explain " + cmp.Or(string(item.Node), "NODE")
-		}
 		fmt.Fprintf(&screen, "  %s %s\n", p.Warn("!"), cli.Wrapped(cli.Printable(item.Text), 4, a.Width()))
 	}
 
@@ -138,20 +135,26 @@ func nodeGrid(a *cli.App, status *levels.Status, indent string) *cli.Grid {
 	for _, node := range status.Nodes {
 		name := p.Name(node.Node)
 		level := otherReached(node)
-		why := render.NodeWhy(node, status)
+		why := whyText(a, status, node)
 		state := render.Presence(p, status, node)
-		switch {
-		case node.Self:
+		if node.Self {
 			name += p.Dim(" (this node)")
 			level = reachedText(status)
-		case status.Election == diagnose.ElectionAway, node.Witness:
-		case diagnose.IsSilent(node) && node.Heard != 0:
-			why = "no messages for " + a.Since(node.Heard)
 		}
 		g.Add(indent+name, render.RoleText(p, node), state, level, cli.Printable(why))
 	}
 
 	return g
+}
+
+// whyText is render.NodeWhy with the length of a silence.
+func whyText(a *cli.App, status *levels.Status, node levels.NodeView) string {
+	isOtherAgent := !node.Self && !node.Witness && status.Election != diagnose.ElectionAway
+	if isOtherAgent && diagnose.IsSilent(node) && node.Heard != 0 {
+		return "no messages for " + a.Since(node.Heard)
+	}
+
+	return render.NodeWhy(node, status)
 }
 
 // otherReached returns the progress of init on another node.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
@@ -143,13 +144,24 @@ func nodeStatus(ctx context.Context, a *cli.App, here *levels.Status, name strin
 	return there, nil
 }
 
+// withDoubts returns a copy of the status with the problems that only the overview shows. They do not count for --check.
+func withDoubts(status levels.Status, overview diagnose.Overview) *levels.Status {
+	doubts := overview.Doubts(&status)
+	status.Diagnosis = slices.Concat(status.Diagnosis, doubts)
+	status.Problems = slices.Concat(status.Problems, levels.ProblemTexts(doubts))
+
+	return &status
+}
+
 func showStatus(a *cli.App, status *levels.Status, overview diagnose.Overview) error {
+	status = withDoubts(*status, overview)
 	switch {
 	case a.AsJSON:
 		document := Document{Status: *status, Overview: overview}
 		document.MasterReady = status.IsServing()
 		document.Diagnosis = append(diagnose.Attention(status), diagnose.OfGroups(status)...) // the status may be limited to one node
 		document.Attention = levels.ProblemTexts(document.Diagnosis)
+		document.Reasons = lists.Map(status.Nodes, func(node levels.NodeView) string { return whyText(a, status, node) })
 
 		return a.PrintJSON(document)
 	case a.TerminalOut:
@@ -203,4 +215,6 @@ type Document struct {
 	diagnose.Overview
 
 	Attention []string `json:"attention"`
+	// Reasons has the column WHY of a terminal, in the order of Nodes.
+	Reasons []string `json:"node_reasons,omitempty"`
 }

@@ -21,6 +21,7 @@ const (
 var (
 	sequenceLine = regexp.MustCompile(`^(?:group \S+: )?(init|shut|promote|demote|disqualify|qualify)(?: \(\w+ → \w+\))?$`)
 	levelLine    = regexp.MustCompile(`^(group \S+: )?  level (\w+): (.*)$`)
+	vacancyLine  = regexp.MustCompile(`^(group \S+: )?(release the role.*?); (no other node can take over now.*)$`)
 	ownStep      = regexp.MustCompile(`^(group \S+: )?(cancel|leave|join|start|restart|reboot|halt)([ ;][^(].*)?$`)
 	unitsAction  = regexp.MustCompile(`^(start|stop) (?:[\w-]+ \(` + units + `\)|` + units + `)$`)
 	callAction   = regexp.MustCompile(`^(call|skip) ([^\s,]+)(.*)$`)
@@ -33,6 +34,10 @@ func Operation(node string, plan []string) []string {
 	plan = slices.Clone(plan)
 	sequence := ""
 	for i, line := range plan {
+		if m := vacancyLine.FindStringSubmatch(line); m != nil {
+			line = m[1] + m[2]
+			plan = append(plan, "warning: "+m[1]+"the service ends, because "+m[3])
+		}
 		if m := sequenceLine.FindStringSubmatch(line); m != nil {
 			sequence = m[1]
 			plan[i] = ""

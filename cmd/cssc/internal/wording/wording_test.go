@@ -41,7 +41,8 @@ func TestOperationNamesWhoDoesWhat(t *testing.T) {
 				"group www: mark the node as locked\n" +
 				"release the role; no other node can take over now (n2: locked)\ndisqualify (spare → offline)\nmark the node as locked",
 			"group www: n1 stops web\ngroup www: n1 gives up its role\n" +
-				"n1 gives up its role; no other node can take over now (n2: locked)\nn1 takes no role until cssc unlock",
+				"n1 gives up its role\nn1 takes no role until cssc unlock\n" +
+				"warning: the service ends, because no other node can take over now (n2: locked)",
 		},
 		{"shut\n  level 0: call cssc-groups\nleave the cluster\npoweroff", "n1 leaves the cluster\nn1 powers off"},
 		{"cancel promote at level 0\nreboot", "n1 cancels promote at level 0\nn1 reboots"},

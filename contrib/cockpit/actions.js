@@ -21,7 +21,7 @@ const MODES = {
 
 const ROOT = "administrator"; // no action of polkit: needs administrative access
 
-const operation = (properties) => ({ ...properties, isOperation: true });
+const operation = (command, properties) => ({ ...properties, command, isOperation: true });
 
 // An action has
 //   label     the text of its button
@@ -31,32 +31,39 @@ const operation = (properties) => ({ ...properties, isOperation: true });
 //   possible  whether it makes sense now, if that does not follow from the nodes
 //   target    the option that names the chosen node, if not "node"
 //   fields    what the user enters
+//   command   the arguments of cssc, which then makes the plan and judges the result
 //   request   the name of the operation on the bus, if not that of the action
-//   steps     the plan, if the agent makes none: one line or several
-//   hasReason whether it takes a reason, although it is no operation and no edit
+//   steps     the plan, if no command makes one: one line or several
+//   hasReason whether it takes a reason; by default, an action with a command does
+//   hasForce  whether the command of an edit takes --force
 //   danger    whether it interrupts services or gives up on a failure
 export const ACTIONS = {
 	...EDITS,
 	...PAUSE,
-	switchover: operation({ label: _("Switch over"), access: "switchover", nodes: successors, target: "to" }),
-	"make-master": operation({
+	switchover: operation(["switchover"], {
+		label: _("Switch over"),
+		access: "switchover",
+		nodes: successors,
+		target: "to",
+	}),
+	"make-master": operation(["switchover"], {
 		label: _("Make master"),
 		access: "switchover",
 		nodes: successors,
 		target: "to",
 		request: "switchover",
 	}),
-	disqualify: operation({
+	disqualify: operation(["lock"], {
 		label: _("Lock"),
 		access: "disqualify",
 		nodes: (status) => named(status, (node) => lockable(node) && present(node)),
 	}),
-	qualify: operation({
+	qualify: operation(["unlock"], {
 		label: _("Unlock"),
 		access: "qualify",
 		nodes: (status) => named(status, (node) => locked(node) && present(node)),
 	}),
-	reboot: operation({
+	reboot: operation(["shutdown"], {
 		label: _("Reboot"),
 		access: "shutdown",
 		nodes: (status) => named(status, present),
@@ -64,27 +71,27 @@ export const ACTIONS = {
 		request: "shutdown",
 		danger: true,
 	}),
-	shutdown: operation({
+	shutdown: operation(["shutdown"], {
 		label: _("Shut down"),
 		access: "shutdown",
 		nodes: (status) => named(status, present),
 		modes: ["poweroff", "noboot"],
 		danger: true,
 	}),
-	"rolling-reboot": operation({
+	"rolling-reboot": operation(["reboot", "--rolling"], {
 		label: _("Reboot all in turn"),
 		access: "rolling-reboot",
 		possible: severalNodes,
 		danger: true,
 	}),
-	"cluster-shutdown": operation({
+	"cluster-shutdown": operation(["shutdown", "--all"], {
 		label: _("Shut down all"),
 		access: "cluster-shutdown",
 		possible: severalNodes,
 		modes: ["poweroff", "reboot", "noboot"],
 		danger: true,
 	}),
-	start: operation({ label: _("Start"), access: "start" }),
+	start: operation(["start"], { label: _("Start"), access: "start" }),
 	retry: {
 		label: _("Retry"),
 		access: "sequence",
@@ -117,7 +124,7 @@ export const ACTIONS = {
 };
 
 // The buttons above the nodes, and those in the row of a node. The others are offered where they help.
-const TOOLBAR = ["switchover", "pause", "rolling-reboot", "cluster-shutdown"];
+const TOOLBAR = ["switchover", "pause", "change-pause", "rolling-reboot", "cluster-shutdown"];
 const NODE_ACTIONS = ["make-master", "disqualify", "qualify", "reboot", "shutdown"];
 const MOVES_ROLES = ["switchover", "make-master", "disqualify", "rolling-reboot"];
 
@@ -164,4 +171,18 @@ export function choices({ kind, node }, status) {
 export function operationOf({ kind, node }, values) {
 	const { modes, request = kind, target = "node" } = ACTIONS[kind];
 	return { kind: request, [target]: node, mode: modes?.[0], ...values };
+}
+
+// commandLine returns the arguments of cssc. No value can become another flag, and empty ones are left out.
+export function commandLine(action, values) {
+	const { command, isOperation } = ACTIONS[action.kind];
+	const { kind: _kind, mode, node, name = action.name, ...rest } = isOperation ? operationOf(action, values) : values;
+	if (mode) rest[mode] = true;
+	if (action.kind === "restart-service") rest.base = undefined; // it leaves the configuration as it is
+	const flags = Object.entries(rest)
+		.map(([flag, value]) => [flag, value === true ? value : String(value === false ? "" : (value ?? "")).trim()])
+		.filter(([, value]) => value)
+		.map(([flag, value]) => (value === true ? `--${flag}` : `--${flag}=${value}`));
+	const operand = node ?? name;
+	return [...command, "--json", ...flags, ...(operand === undefined ? [] : ["--", operand.trim()])];
 }

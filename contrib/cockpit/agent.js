@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The connection to the agent: org.cssc.Agent1(5) has the methods.
 
-import { editArguments } from "./edits.js";
+import { commandLine } from "./actions.js";
 import { groupFlags } from "./groupview.js";
 
 const cockpit = globalThis.cockpit;
@@ -33,30 +33,31 @@ export function connect({ onChange, group }) {
 
 	return {
 		status: async () => JSON.parse((await call("GetStatus", [0]))[0]),
+		// The command adds its advice, and what only the other nodes know.
+		report: async () => JSON.parse(await spawn(["cssc", "status", "--json", `--group=${group || "default"}`])),
 		statusOf: async (node) => JSON.parse((await call("NodeStatus", [node, 0]))[0]),
 		configuredServices: () =>
 			call("GetConfig", ["services"]).then(
 				([variant]) => variant.v,
 				() => [],
 			),
-		// The agent authorizes an edit, so it needs no administrative access if polkit allows it.
-		edit: async (action, values) =>
-			JSON.parse(await spawn(["cssc", ...editArguments(action, { ...values, group })], "try")),
-		plan: async (request) => (await change("PlanOperation", operationArguments(request)))[0],
-		reword: (lines, request = {}) => reword(lines, request, group),
+		// Run returns the last document of the command. OnOutput is called when an operation reports its progress. The agent
+		// authorizes the request, so it needs no administrative access if polkit allows it.
+		async run(action, values, onOutput) {
+			const output = await spawn(["cssc", ...commandLine(action, { ...values, group })], "try", onOutput);
+			return JSON.parse(output.slice(output.lastIndexOf("\n{") + 1));
+		},
+		reword,
 		isForceable: (request) =>
 			change("ListObstacles", operationArguments(request)).then(
 				([obstacles]) => obstacles.some((obstacle) => obstacle[FORCEABLE]),
 				() => false,
 			),
-		request: async (request) =>
-			Number((await change("RequestOperation", operationArguments(request)))[0].split("/").at(-1)),
 		retry: ({ sequence }) => change("Retry", [sequence, 0]),
 		skip: ({ sequence }) => change("Skip", [sequence, 0]),
 		abort: ({ sequence }) => change("Abort", [sequence, 0]),
 		pause: (_action, { seconds, reason }) =>
 			change("Pause", [Number(seconds) * 1e6, 0, reason ? { reason: cockpit.variant("s", reason) } : {}]),
-		resume: () => change("Resume", [0]),
 		sync: () => change("Sync", [0]),
 		reload: () => change("Reload", [0]),
 		start: () => runAsRoot("systemctl", "start", "cssc-agent.service"),
@@ -67,21 +68,26 @@ export function connect({ onChange, group }) {
 const FORCEABLE = 6; // the position of that field in an obstacle
 
 // The command words a plan as on a terminal. If it fails, the page shows the agent's own lines.
-const reword = (lines, { kind, node }, group) =>
+const reword = (lines) =>
 	cockpit
-		.spawn(["cssc", "__reword", ...groupFlags(group), "--", ...[kind, node].filter(Boolean)], { err: "ignore" })
+		.spawn(["cssc", "__reword"], { err: "ignore" })
 		.input(lines.join("\n"))
 		.then((text) => JSON.parse(text))
 		.catch(() => lines);
 
 // What a command has waited for is no part of its error. Cockpit's own promises do not reject when a handler throws.
-async function spawn(args, superuser) {
+async function spawn(args, superuser, onOutput) {
+	let output = "";
 	try {
-		return await cockpit.spawn(args, { superuser, err: "message" });
+		await cockpit.spawn(args, { superuser, err: "message" }).stream((text) => {
+			output += text;
+			onOutput?.();
+		});
 	} catch (error) {
-		error.message &&= error.message.replace(/^note: waiting for .*\n/gm, "");
+		error.message &&= error.message.replace(/^(note: waiting for .*\n|cssc: )/gm, "");
 		throw error;
 	}
+	return output;
 }
 
 // Units are changed by commands, not by the agent.
@@ -89,11 +95,9 @@ const runAsRoot = (...args) => spawn(args, "require");
 
 const NOBOOT = 1;
 
-function operationArguments({ kind, node = "", mode = "", to = "", force = false, reason = "" }) {
+function operationArguments({ kind, node = "", mode = "", to = "" }) {
 	const options = {};
 	if (mode) options.mode = cockpit.variant("s", mode);
 	if (to) options.to = cockpit.variant("s", to);
-	if (force) options.force = cockpit.variant("b", true);
-	if (reason) options.reason = cockpit.variant("s", reason);
 	return [kind, node, mode === "noboot" ? NOBOOT : 0, options];
 }

@@ -10,7 +10,8 @@ export const parseGroup = (name = "") => (name !== "default" && /^[a-z][a-z0-9_-
 // groupFlags selects a group in a command.
 export const groupFlags = (group) => (group ? [`--group=${group}`] : []);
 
-const OF_MACHINE = "disqualify reboot shutdown rolling-reboot cluster-shutdown start pause resume reload".split(" ");
+const OF_MACHINE =
+	"disqualify reboot shutdown rolling-reboot cluster-shutdown start pause change-pause resume reload".split(" ");
 
 // fitsGroup reports whether the page of a group offers an action. There, an unlock only ends the wait after a failure.
 export function fitsGroup({ kind, node }, status) {

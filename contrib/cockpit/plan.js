@@ -8,18 +8,16 @@ import { translate as _, format } from "./text.js";
 
 const cockpit = globalThis.cockpit;
 const byId = (id) => document.getElementById(id);
-const REFUSED = "org.cssc.Agent1.Error.Refused";
+const REFUSED = 4; // the exit status of a command that has changed nothing
 
 export class PlanDialog {
 	#agent;
 	#listener;
 	#action;
-	#status;
 	#newest; // identifies the newest request for a plan
 	#shown; // the plan on the screen, if it fits the fields
 
-	// The listener's onStarted gets the number of an operation. Its onEnded gets the title of another action, and the
-	// error if the dialog could not show that.
+	// The listener gets the title of each action that starts, and returns a function for its end, as Results.begin does.
 	constructor(agent, listener) {
 		this.#agent = agent;
 		this.#listener = listener;
@@ -32,16 +30,16 @@ export class PlanDialog {
 	}
 
 	open(action, status) {
-		const { isOperation, command, hasReason } = ACTIONS[action.kind];
+		const { command, hasReason = Boolean(command) } = ACTIONS[action.kind];
 		this.#action = { ...action };
-		this.#status = status;
 		byId("plan-title").textContent = status?.group
 			? format(_("$0, group $1"), titleOf(action), status.group)
 			: titleOf(action);
 		byId("choices").replaceChildren(...choices(action, status).map(control));
 		byId("choices").disabled = false;
 		byId("reason").value = "";
-		byId("reason-row").hidden = !isOperation && !command && !hasReason;
+		byId("reason-row").hidden = !hasReason;
+		byId("cancel").textContent = _("Cancel");
 		this.#drawPlan([]);
 		byId("plan").showModal();
 		this.#followFields();
@@ -56,7 +54,7 @@ export class PlanDialog {
 		this.#shown = undefined;
 		this.#drawPlan([]);
 		this.#drawButton({ isEnabled: true });
-		return this.#showRefusal(undefined);
+		return showRefusal(undefined);
 	}
 
 	// showPlan shows the steps, or why they are refused.
@@ -73,23 +71,21 @@ export class PlanDialog {
 		}
 		if (mine !== this.#newest) return;
 		this.#shown = plan;
-		this.#drawPlan(plan?.plan ?? []);
+		this.#drawPlan(plan?.lines ?? []);
 		if (plan?.changed === false) this.#drawButton({ isEnabled: false, activity: _("Nothing to change.") });
-		else this.#drawButton({ isEnabled: Boolean(plan || ACTIONS[this.#action.kind].command) });
-		await this.#showRefusal(refusal);
+		else this.#drawButton({ isEnabled: true });
+		showRefusal(refusal);
+		if (refusal?.exit_status === REFUSED) await this.#offerForce();
 	}
 
 	async #readPlan() {
-		const { isOperation, command, steps } = ACTIONS[this.#action.kind];
-		if (command) {
-			const edit = await this.#agent.edit(this.#action, { ...chosenValues(), "dry-run": true });
-			return { ...edit, plan: await this.#agent.reword(edit.plan) };
-		}
-		if (isOperation) {
-			const request = operationOf(this.#action, chosenValues());
-			return { plan: await this.#agent.reword(await this.#agent.plan(request), request) };
-		}
-		return { plan: [steps(this.#action, chosenValues(), this.#status)].flat() };
+		const { command, steps } = ACTIONS[this.#action.kind];
+		const status = await this.#agent.status();
+		const own = [steps?.(this.#action, chosenValues(), status) ?? []].flat();
+		const made = command ? await this.#agent.run(this.#action, { ...chosenValues(), "dry-run": true }) : {};
+		const lines = made.description ?? (made.plan ? await this.#agent.reword(made.plan) : own);
+		const warnings = (made.warnings ?? []).map((text) => `warning: ${text}`);
+		return { ...made, master: status.master, lines: [...lines, ...warnings] };
 	}
 
 	#drawPlan(lines) {
@@ -105,55 +101,75 @@ export class PlanDialog {
 	}
 
 	#drawButton({ isEnabled, activity = "" }) {
-		const { label, danger, command } = ACTIONS[this.#action.kind];
-		const asksForPlan = Boolean(command) && !this.#shown;
+		const { label, danger } = ACTIONS[this.#action.kind];
+		const asksForPlan = !this.#shown;
 		byId("confirm").textContent = asksForPlan ? _("Show plan") : label;
 		byId("confirm").classList.toggle("danger", Boolean(danger) && !asksForPlan);
 		byId("confirm").disabled = !isEnabled;
 		byId("activity").textContent = activity;
 	}
 
-	// showRefusal shows an error, and offers the option force if that overrides an obstacle.
-	async #showRefusal(error) {
-		byId("refusal").textContent = error ? cockpit.message(error) : "";
-		byId("refusal").hidden = !error;
-		if (error?.name !== REFUSED || !ACTIONS[this.#action.kind].isOperation || byId("force")) return;
+	// offerForce adds the option force if that overrides an obstacle. The refusal of an edit says itself whether it does.
+	async #offerForce() {
+		const { isOperation, hasForce } = ACTIONS[this.#action.kind];
 		const plan = this.#newest;
-		const isForceable = await this.#agent.isForceable(operationOf(this.#action, chosenValues()));
+		const isForceable = isOperation
+			? await this.#agent.isForceable(operationOf(this.#action, chosenValues()))
+			: hasForce;
 		if (!isForceable || plan !== this.#newest || byId("force")) return;
 		const force = element("input", { type: "checkbox", id: "force", name: "force" });
 		byId("choices").append(element("label", { class: "field" }, force, " ", _("Force")));
 	}
 
-	// start performs the action. Meanwhile the user may close the dialog, and open it for another one.
+	// start performs the action. Meanwhile the user may close the dialog, and open it for another one. An operation closes
+	// it when the agent has accepted the request, because the page shows its progress.
 	async #start() {
 		const action = this.#action;
-		const values = chosenValues();
-		const title = titleOf({ name: values.name?.trim(), ...action });
+		const plan = this.#shown;
+		const values = { ...chosenValues(), reason: byId("reason").value.trim() };
 		const isShown = () => action === this.#action && byId("plan").open;
-		this.#drawButton({ isEnabled: false, activity: _("In progress…") });
+		const close = () => isShown() && byId("plan").close();
+		const end = this.#listener(titleOf({ name: values.name?.trim(), ...action }));
+		this.#drawButton({ isEnabled: false, activity: _("In progress… It continues if you close this dialog.") });
+		byId("cancel").textContent = _("Close");
 		byId("choices").disabled = true;
 		try {
-			await this.#perform(action, values, title);
-			if (isShown()) byId("plan").close();
+			const { text, plan: lines = [] } = await this.#perform(action, values, plan, close);
+			close();
+			await end({ text, warnings: outline(lines.filter((line) => !plan.plan?.includes(line))).warnings });
 		} catch (error) {
-			if (!isShown()) return this.#listener.onEnded(title, error);
-			byId("choices").disabled = false;
-			if (ACTIONS[action.kind].command) this.#shown = undefined; // the configuration may have changed
+			const isRefused = error.exit_status === REFUSED;
+			if (!isRefused || !isShown()) {
+				close();
+				return end({ error: cockpit.message(error) });
+			}
+			end();
+			this.#shown = undefined;
+			this.#drawPlan([]);
 			this.#drawButton({ isEnabled: true });
-			await this.#showRefusal(error);
+			byId("cancel").textContent = _("Cancel");
+			byId("choices").disabled = false;
+			showRefusal(error);
 		}
 	}
 
-	async #perform(action, values, title) {
-		const { isOperation, command } = ACTIONS[action.kind];
-		const reason = byId("reason").value.trim();
-		if (isOperation)
-			return this.#listener.onStarted(await this.#agent.request({ ...operationOf(action, values), reason }));
-		if (command) await this.#agent.edit(action, { ...values, reason, base: this.#shown.base, yes: true });
-		else await this.#agent[action.kind](action, { ...values, reason });
-		return this.#listener.onEnded(title);
+	// perform lets a command check that its plan still holds. The other plans depend on the master, and on the configuration
+	// if they have a base.
+	async #perform(action, values, { plan_id: plan, base, master }, onAccepted) {
+		const { command, isOperation, request = action.kind } = ACTIONS[action.kind];
+		if (!plan && (await this.#agent.status()).master !== master) {
+			const message = _("The master has changed since the plan was made. Nothing was done.");
+			throw Object.assign(new Error(message), { exit_status: REFUSED });
+		}
+		if (command) return this.#agent.run(action, { ...values, plan, base }, isOperation ? onAccepted : undefined);
+		await this.#agent[request](action, values);
+		return {};
 	}
+}
+
+function showRefusal(error) {
+	byId("refusal").textContent = error ? cockpit.message(error) : "";
+	byId("refusal").hidden = !error;
 }
 
 function chosenValues() {
@@ -170,7 +186,7 @@ function control({ name, label, options, help, isOptional }) {
 		? element(
 				"select",
 				common,
-				options.map(([value, text]) => element("option", { value }, text)),
+				options.map(([value, text]) => Object.assign(element("option", {}, text), { value })),
 			)
 		: element("input", { ...common, type: "text", required: !isOptional, autocomplete: "off", spellcheck: "false" });
 	const hint = help && element("p", { id: `${id}-help`, class: "dim" }, help);

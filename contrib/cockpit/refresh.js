@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // When the page reads: after a signal, once for many signals, and not while it is hidden.
 
-const MIN_INTERVAL = 100; // ms between two reads while signals arrive
+const MIN_INTERVAL = 200; // ms between two reads while signals arrive
 const BUSY_INTERVAL = 1000; // while something is in progress whose participants send no signals
 const BUSY_READS = 5; // after so many reads, the details are read although something is in progress
 const QUIET_TIME = 1500; // after the last change, until the details are read; the agent notices new units within 1 s
@@ -9,19 +9,12 @@ const QUIET_TIME = 1500; // after the last change, until the details are read; t
 const pause = (time) => new Promise((resolve) => setTimeout(resolve, time));
 
 // refresher returns a function to call after each change. Draw reads and shows the status, and returns whether
-// something is in progress. DrawDetails shows what takes longer to read, and returns whether to read it again.
+// something is in progress. DrawDetails shows what takes longer to read.
 export function refresher({ isHidden, draw, drawDetails }) {
 	let reading = false;
 	let changed = false;
 	let busyTimer, quietTimer;
 	let busyReads = 0;
-
-	async function followDetails() {
-		const again = await drawDetails();
-		if (!again || reading || isHidden()) return;
-		clearTimeout(quietTimer);
-		quietTimer = setTimeout(followDetails, QUIET_TIME);
-	}
 
 	return async function refresh() {
 		changed = true;
@@ -40,7 +33,7 @@ export function refresher({ isHidden, draw, drawDetails }) {
 			reading = false;
 		}
 		if (!busy) {
-			quietTimer = setTimeout(followDetails, QUIET_TIME);
+			quietTimer = setTimeout(drawDetails, QUIET_TIME);
 			return;
 		}
 		busyTimer = setTimeout(refresh, BUSY_INTERVAL);

@@ -1,47 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-// The line that tells how the user's last action has ended.
+// A line for each action of the user: that it is in progress, and then the verdict of its command.
 
 import { element, mark } from "./dom.js";
 import { translate as _ } from "./text.js";
-import { resultView } from "./view.js";
 
 const SUCCESS_TIME = 8000; // ms; an older success would hide what has happened since
 
-export class ResultLine {
-	#line = document.getElementById("result");
-	#awaited = 0; // the number of the operation whose result the line shows
-	#shown = "";
-	#timer;
-
-	// follow makes update show the end of an operation.
-	follow(operation) {
-		this.#clear();
-		this.#awaited = operation;
-	}
-
-	// update also corrects a result, because the checks of a new master have their verdict after the operation.
-	update(status) {
-		const operation = this.#awaited;
-		const result = resultView(status, operation);
-		if (!result.text || result.text === this.#shown) return;
-		this.show(result);
-		this.#awaited = operation;
-		this.#shown = result.text;
-	}
-
-	// show displays a success for a moment, and a failure until the user dismisses it.
-	show(result) {
-		this.#clear();
-		this.#line.append(mark(result));
-		const clear = () => this.#clear();
-		if (result.tone === "good") this.#timer = setTimeout(clear, SUCCESS_TIME);
-		else this.#line.append(" ", element("button", { type: "button", class: "link", click: clear }, _("Dismiss")));
-	}
-
-	#clear() {
-		this.#awaited = 0;
-		this.#shown = "";
-		clearTimeout(this.#timer);
-		this.#line.replaceChildren();
-	}
+// beginResult adds the line of an action, and returns the function that shows its end. A success stays for a moment, a
+// failure or a warning until the user dismisses it. Without an end, the line is removed.
+export function beginResult(title) {
+	const line = element("p", {}, mark({ text: `… ${title}: ${_("in progress")}`, tone: "warn" }));
+	document.getElementById("result").append(line);
+	line.scrollIntoView({ block: "nearest" });
+	const remove = () => line.remove();
+	return (end) => {
+		if (!end) return remove();
+		const { text = _("done"), warnings = [], error } = end;
+		const verdict = error
+			? { text: `✗ ${title}: ${error}`, tone: "bad" }
+			: { text: `✓ ${title}: ${text}`, tone: "good" };
+		line.replaceChildren(
+			mark(verdict),
+			...warnings.flatMap((warning) => ["\n", mark({ text: `! ${warning}`, tone: "warn" })]),
+		);
+		if (!error && warnings.length === 0) return setTimeout(remove, SUCCESS_TIME);
+		line.scrollIntoView({ block: "nearest" });
+		return line.append(" ", element("button", { type: "button", class: "link", click: remove }, _("Dismiss")));
+	};
 }

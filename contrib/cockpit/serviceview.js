@@ -83,33 +83,49 @@ const entriesOf = (status) => [
 	})),
 ];
 
-// serviceRows compares the nodes with statuses; here is that of this node. Missing marks a service that
-// other nodes have and an eligible node has not. The status of a node that does not answer is { node, silent: true }.
+const placeText = ({ name, level }) => `${name} ${level}`.trim();
+
+// isResting reports whether a node is not meant to run a unit now, so that the unit's callbacks are not missing there.
+function isResting({ services = [] }, unit) {
+	const own = services.filter((service) => service.unit === unit);
+	return own.length > 0 && !own.some((service) => service.wanted);
+}
+
+// serviceRows compares the nodes with statuses; here is that of this node. A unit has one row for all its roles, and a
+// component one for all its callbacks. Missing marks a service that other nodes have and an eligible node has not.
+// The status of a node that does not answer is { node, silent: true }.
 export function serviceRows(here, statuses) {
 	const eligible = new Set(here.nodes.filter((node) => node.eligible).map((node) => node.node));
+	const entries = statuses.flatMap((status) => entriesOf(status).map((entry) => ({ ...entry, node: status.node })));
+	entries.sort((a, b) => rank(a.place) - rank(b.place) || a.name.localeCompare(b.name));
 	const rows = new Map();
-	for (const status of statuses) {
-		for (const { name, unit, kind, place, service, result, reason } of entriesOf(status)) {
-			const key = [rank(place), place.name, name, kind].join(" ");
-			if (!rows.has(key)) rows.set(key, { name, unit, kind, place, rank: rank(place), nodes: {}, services: [] });
-			rows.get(key).nodes[status.node] = { result, reason };
-			if (service) rows.get(key).services.push(service);
-		}
+	for (const entry of entries) {
+		const isOneRun = entry.kind !== "callback" && !LASTING.includes(entry.place.name); // each has its own outcome
+		const key = [entry.kind, entry.name, isOneRun && placeText(entry.place)].join(" ");
+		rows.set(key, [...(rows.get(key) ?? []), entry]);
 	}
-	return [...rows.values()]
-		.sort((a, b) => a.rank - b.rank || a.name.localeCompare(b.name))
-		.map((row) => ({
-			name: row.name,
-			unit: row.unit,
-			kind: row.kind,
-			place: `${row.place.name} ${row.place.level}`.trim(),
-			here: here.node in row.nodes,
-			isKeptStopped: row.services.some((service) => service.kept_stopped),
-			wantedStates: row.services.filter((service) => service.wanted).map((service) => service.state),
-			nodes: statuses.map(
-				({ node, silent }) => row.nodes[node] ?? (silent ? UNKNOWN : { missing: eligible.has(node) }),
-			),
-		}));
+	return [...rows.values()].map((row) => {
+		const [{ name, unit, kind }] = row;
+		const services = row.map(({ service }) => service).filter(Boolean);
+		const cell = (status) => {
+			const own = row.filter(({ node }) => node === status.node);
+			const { result, reason } =
+				own.find((entry) => entry.result.tone === "bad") ?? own.find((entry) => entry.result !== IDLE) ?? own[0] ?? {};
+			if (result) return { result, reason };
+			if (status.silent) return UNKNOWN;
+			return { missing: eligible.has(status.node) && !(kind === "callback" && isResting(status, unit)) };
+		};
+		return {
+			name,
+			unit,
+			kind,
+			place: [...new Set(row.map(({ place }) => placeText(place)))].join(", "),
+			here: row.some(({ node }) => node === here.node),
+			isKeptStopped: services.some((service) => service.kept_stopped),
+			wantedStates: services.filter((service) => service.wanted).map((service) => service.state),
+			nodes: statuses.map(cell),
+		};
+	});
 }
 
 const UNIT_PREFIX = "cssc-"; // names.UnitPrefix: "cssc service" refuses these units
@@ -153,8 +169,6 @@ export function checkRows(statuses) {
 	}));
 }
 
-// isUnsettled reports whether a service or a check is about to change. Other nodes send no signal for that.
-export const isUnsettled = (statuses) =>
-	statuses.some(({ services = [], checks = [] }) =>
-		[...services, ...checks].some(({ state }) => ["starting", "stopping", "unknown"].includes(state)),
-	);
+// isUnsettled reports whether a service or a check of "cssc status" is about to change. Other nodes send no signal for that.
+export const isUnsettled = ({ cluster_services: services, cluster_checks: checks }) =>
+	[...services, ...checks].some(({ state }) => ["starting", "stopping", "unknown"].includes(state));

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The picture of "cssc plot" and the newest runs.
+// The newest events of "cssc log", the picture of "cssc plot" and the newest runs.
 
 import { element, mark, table, update } from "./dom.js";
 import { groupFlags } from "./groupview.js";
-import { translate as _, format } from "./text.js";
+import { translate as _, format, nameRoot, word } from "./text.js";
 import { firstRun } from "./view.js";
 
 const cockpit = globalThis.cockpit;
@@ -36,12 +36,22 @@ let flags = []; // of the group
 
 const plotArguments = (record) => (record ? [String(record.run), "--node", record.node] : []);
 
-const run = (...args) => cockpit.spawn(["cssc", ...args, ...flags], { err: "ignore" }).catch(() => "");
+const run = (...args) =>
+	cockpit
+		.spawn(["cssc", ...args, ...flags], { err: "ignore" })
+		.then(nameRoot)
+		.catch(() => "");
 
 // showTimeline reads the newest runs of all nodes, and draws the chosen one until something happens in a newer run.
 export async function showTimeline(group) {
 	flags = groupFlags(group);
-	const runs = JSON.parse((await run("history", "--all", "--json", "--limit", SHOWN_RUNS)) || "[]");
+	const [log, history] = await Promise.all([
+		run("log", "--json", "--limit", SHOWN_RUNS),
+		run("history", "--all", "--json", "--limit", SHOWN_RUNS),
+	]);
+	if (log) update(document.getElementById("events"), JSON.parse(log).entries.reverse(), (list) => list.map(eventItem));
+	if (!history) return; // the last known runs stay
+	const runs = JSON.parse(history);
 	update(document.querySelector("#timeline table"), runs, (list) =>
 		table([_("Run"), _("Outcome"), _("Started"), _("Cause")], list.map(runRow)),
 	);
@@ -59,6 +69,21 @@ async function draw() {
 		);
 }
 
+const timeText = (time) =>
+	new Intl.DateTimeFormat(cockpit.language.replace("_", "-"), { dateStyle: "short", timeStyle: "medium" }).format(
+		new Date(time),
+	);
+
+const eventItem = ({ time, text, by }) =>
+	element(
+		"li",
+		{},
+		element("span", { class: "dim" }, timeText(time)),
+		" ",
+		text,
+		by && ` (${format(_("requested by $0"), by)})`,
+	);
+
 function runRow(record) {
 	const [sign, tone] = OUTCOMES[record.outcome] ?? ["", ""];
 	const name = format(_("$0 of $1"), record.sequence, record.node);
@@ -72,10 +97,8 @@ function runRow(record) {
 			{ class: "link", "data-key": `${record.node} ${record.run}`, title: _("Show the picture"), click: show },
 			name,
 		),
-		mark({ text: `${sign} ${record.outcome}`.trim(), tone }),
-		new Intl.DateTimeFormat(cockpit.language.replace("_", "-"), { dateStyle: "short", timeStyle: "medium" }).format(
-			new Date(record.started_at),
-		),
+		mark({ text: `${sign} ${word(record.outcome)}`.trim(), tone }),
+		timeText(record.started_at),
 		[record.cause, record.reason].filter(Boolean).join("; "),
 	];
 }

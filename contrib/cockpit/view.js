@@ -2,8 +2,8 @@
 // Pure functions from the status document of org.cssc.Agent1(5) to what the page shows. The words are
 // those of cssc status.
 
-import { mayBeServing, outageText, pauseEnd } from "./pause.js";
-import { translate as _, format } from "./text.js";
+import { mayBeServing, pauseEnd } from "./pause.js";
+import { translate as _, format, nameRoot, word } from "./text.js";
 
 export const hasLeft = (status) => status.election === "away";
 const severalVoters = (status) => status.voters > 1 || status.nodes.length > 1;
@@ -66,11 +66,11 @@ const ROLE_TONES = { master: "master", vice: "vice", offline: "warn" };
 export function nodeRows(status, others = []) {
 	return status.nodes.map((node) => {
 		const there = node.self ? status : others.find((other) => other.node === node.node);
-		const why = there ? ownReason(there, node) : otherReason(node);
+		const why = there ? ownReason(there, node) : (node.why ?? "");
 		return {
 			name: node.node,
 			self: node.self,
-			role: { text: node.role === "unknown" ? "" : node.role, tone: ROLE_TONES[node.role] },
+			role: { text: node.role === "unknown" ? "" : word(node.role), tone: ROLE_TONES[node.role] },
 			state: presence(status, node),
 			level: there ? ownLevel(there) : otherLevel(node),
 			why,
@@ -87,7 +87,7 @@ function presence(status, node) {
 	if (!node.alive && ["node-unseen", "not-listed"].includes(kind)) return { text: _("unknown"), tone: "bad" };
 	const left = kind ? kind === "node-left" : ["down", "leaving"].includes(node.state) && node.heard;
 	if (!node.alive && !node.self && !left) return { text: _("silent"), tone: "bad" };
-	return { text: node.state, tone: node.state === "up" ? "good" : "warn" };
+	return { text: word(node.state), tone: node.state === "up" ? "good" : "warn" };
 }
 
 const DEFAULT_TARGET = /^(init|ready|master|vice|spare|offline)(-last)?$/;
@@ -104,8 +104,6 @@ function otherLevel(node) {
 	if (!node.alive || !node.reached_any) return "";
 	return node.reached === "last" ? _("init complete") : format(_("init $0"), node.reached);
 }
-
-const otherReason = (node) => (node.problem?.kind === "node-silent" ? "" : (node.why ?? "")); // the state says so
 
 function ownLevel(status) {
 	if (status.run) return format(_("$0 $1 of $2"), status.run.sequence, status.run.level, status.run.top);
@@ -131,8 +129,10 @@ const failedNames = (run) =>
 // attention lists what needs a person, each with the actions that help.
 export function attention(status) {
 	const problems = status.diagnosis ?? [];
+	const outage = problems.find(({ kind }) => kind === "service-down");
+	const isInOutage = ({ kind, commands }) => kind === "unit-stopped" && outage?.commands?.includes(commands?.[0]);
 	return problems
-		.filter(({ kind }) => kind !== "node-left") // the notice says so
+		.filter((problem) => problem.kind !== "node-left" && !isInOutage(problem)) // the notice or the outage says so
 		.map((problem) => ({ text: problem.text, remedies: remedies(problem, status) }));
 }
 
@@ -171,9 +171,9 @@ const OUTCOMES = {
 };
 
 // outcome describes the result of a participant or unit with a sign that needs no colour.
-export function outcome(word) {
-	const [sign, tone] = OUTCOMES[word] ?? ["", ""];
-	return { text: `${sign} ${word}`.trim(), tone };
+export function outcome(name) {
+	const [sign, tone] = OUTCOMES[name] ?? ["", ""];
+	return { text: `${sign} ${word(name)}`.trim(), tone };
 }
 
 const HEALTH = {
@@ -188,9 +188,9 @@ const HEALTH = {
 };
 
 // health describes the state of a service or a check with a sign that needs no colour.
-export function health(word) {
-	const [sign, tone] = HEALTH[word] ?? ["", ""];
-	return { text: `${sign} ${word}`.trim(), tone };
+export function health(name) {
+	const [sign, tone] = HEALTH[name] ?? ["", ""];
+	return { text: `${sign} ${word(name)}`.trim(), tone };
 }
 
 // runView describes the run in progress on a node, level by level. Here tells whether it is this node.
@@ -204,7 +204,7 @@ export function runView(status, here) {
 		node: status.node,
 		here,
 		title: format(_("$0 level $1"), run.sequence, run.level),
-		phase: { text: run.phase, tone: isHeld(run) || run.phase === "finished" ? "bad" : "warn" },
+		phase: { text: word(run.phase), tone: isHeld(run) || run.phase === "finished" ? "bad" : "warn" },
 		about: format(_("run $0, $1"), run.run, run.cause),
 		reason: isHeld(run) ? "" : (run.reason ?? ""), // the participants have it
 		levels: Array.from({ length: top + 2 }, (_unused, level) => ({
@@ -235,33 +235,16 @@ export function operationViews(status) {
 			id: o.id,
 			title: operationTitle(o),
 			step: { text: o.step, tone: "warn" },
-			about: [o.by && format(_("requested by $0"), o.by), o.reason].filter(Boolean).join(": "),
+			about: [o.by && format(_("requested by $0"), nameRoot(o.by)), o.reason].filter(Boolean).join(": "),
 		}));
 }
 
 // The buttons and the commands have other names than these operations.
 const OPERATION_NAMES = { disqualify: "lock", qualify: "unlock" };
 
-const operationTitle = (o) => format(_("$0 of $1"), OPERATION_NAMES[o.kind] ?? o.kind, o.node);
-
-// resultView tells how the operation with a number has ended; nothing while it runs.
-export function resultView(status, id) {
-	const operation = status.operations?.find((o) => o.id === id && o.result !== "running");
-	if (operation?.result === "done" && ["switchover", "disqualify"].includes(operation.kind) && status.outage) {
-		return { text: `! ${operationTitle(operation)}: ${outageText(status)}`, tone: "warn" };
-	}
-	return operation ? endView(operationTitle(operation), operation.result, operation.error) : { text: "" };
-}
-
-// endView describes the end of an action.
-export function endView(title, result, error) {
-	const isDone = result === "done";
-	const word = { done: _("done"), failed: _("failed"), canceled: _("canceled") }[result] ?? result;
-	return {
-		text: `${isDone ? "✓" : "✗"} ${[title, word, error].filter(Boolean).join(": ")}`,
-		tone: isDone ? "good" : "bad",
-	};
-}
+const operationName = ({ kind, mode }) =>
+	kind === "shutdown" && mode === "reboot" ? mode : (OPERATION_NAMES[kind] ?? kind);
+const operationTitle = (o) => format(_("$0 of $1"), operationName(o), o.node);
 
 // firstRun returns the run whose chart the time line opens with: the newest one in which something has happened.
 export const firstRun = (runs) =>

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ACTIONS, nodeActions, toolbar } from "../actions.js";
-import { outline } from "../steps.js";
+import { nodeActions, toolbar } from "../actions.js";
 import { attention, headline } from "../view.js";
 import { cluster } from "./status.js";
 
@@ -16,14 +15,6 @@ const kinds = (actions) => actions.map(({ kind }) => kind);
 test("a pause is shown, can be ended, and hides what it refuses", () => {
 	assert.match(headline(paused()).find(({ text }) => text.startsWith("paused")).text, /^paused until .*\d\d:\d\d/);
 	assert.deepEqual(kinds(attention(paused())[0].remedies), ["resume"]);
-	assert.deepEqual(kinds(toolbar(paused(), () => true)), ["pause", "cluster-shutdown"]);
+	assert.deepEqual(kinds(toolbar(paused(), () => true)), ["change-pause", "cluster-shutdown"]);
 	assert.deepEqual(kinds(nodeActions(paused(), "n2")), ["reboot", "shutdown"]);
-});
-
-test("the plan of a resume warns of the faults", () => {
-	const status = paused();
-	status.nodes[1].faults = [{ kind: "unit", name: "web.service", text: "exit status 1" }];
-	assert.deepEqual(outline(ACTIONS.resume.steps({}, {}, status)).warnings, [
-		"n2 has a fault, which may cause a restart or a switchover: web.service: exit status 1",
-	]);
 });

@@ -45,7 +45,7 @@ const settle = () => new Promise((resolve) => setImmediate(resolve));
 
 const page = new FakeElement("body");
 let methods, calls, command, ended;
-let reword = async (_args, text) => JSON.stringify(text.split("\n"));
+let reword = async (text) => JSON.stringify(text.split("\n"));
 
 globalThis.document = { getElementById: byId, createElement: (tag) => new FakeElement(tag) };
 globalThis.cockpit = {
@@ -53,14 +53,15 @@ globalThis.cockpit = {
 	message: (error) => error.message,
 	variant: (_type, value) => value,
 	spawn: (args) => {
-		if (args[1] === "__reword") return { input: (text) => reword(args.slice(2), text) };
+		if (args[1] === "__reword") return { input: (text) => reword(text) };
 		calls.push(args.join(" "));
-		return command();
+		return { stream: async (onText) => onText(await command(args)) };
 	},
 	dbus: () => ({
 		subscribe() {},
 		addEventListener() {},
 		call: async (_path, _interface, method, args) => {
+			if (method === "GetStatus") return [JSON.stringify(cluster())];
 			calls.push([method, ...args]);
 			return methods[method](args.at(-1));
 		},
@@ -72,7 +73,8 @@ const { connect } = await import("../agent.js");
 const { PlanDialog } = await import("../plan.js");
 
 const fails = (name) => Promise.reject({ name, message: "the text of the agent" });
-const refused = () => fails("org.cssc.Agent1.Error.Refused");
+const exits = (status) => Promise.reject({ exit_status: status, message: "cssc: the text of the agent" });
+const refused = () => exits(4);
 const obstacle = (kind, forceable) => [kind, "warning", "n2", "", "any text", [], forceable];
 
 function openDialog(action) {
@@ -80,19 +82,23 @@ function openDialog(action) {
 	page.replaceChildren(...ids.split(" ").map((id) => new FakeElement("div", id)));
 	calls = [];
 	ended = [];
-	const onEnded = (title, error) => ended.push([title, error?.message]);
-	new PlanDialog(connect({}), { onStarted() {}, onEnded }).open(action, cluster());
+	new PlanDialog(connect({}), (title) => (end) => end && ended.push([title, end.error ?? end.text])).open(
+		action,
+		cluster(),
+	);
 	return settle();
 }
 
 const submit = () => byId("plan").listeners.submit({ preventDefault() {} });
 
 // openSwitchover opens the dialog with an agent that refuses the plan unless it is forced.
-function openSwitchover(changedMethods) {
-	methods = {
-		PlanOperation: ({ force }) => (force ? [["demote n1"]] : refused()),
-		RequestOperation: () => ["/org/cssc/Agent1/operation/7"],
-		...changedMethods,
+function openSwitchover(changedMethods, accepted = "--force", refuse = refused) {
+	methods = changedMethods;
+	command = async (args) => {
+		if (!args.includes(accepted)) return refuse();
+		return args.includes("--dry-run")
+			? '{"description": ["demote n1"], "plan_id": "ab"}'
+			: '{"event": "e"}\n{"text": "moved"}\n';
 	};
 	return openDialog({ kind: "switchover" });
 }
@@ -101,7 +107,7 @@ test("a forceable obstacle offers Force, which the plan and the request then car
 	await openSwitchover({ ListObstacles: () => [[obstacle("unit-masked", true)]] });
 	assert.deepEqual(calls.at(-1), ["ListObstacles", "switchover", "", 0, { to: "n2" }]);
 	assert.equal(byId("refusal").textContent, "the text of the agent");
-	assert.equal(byId("confirm").disabled, true);
+	assert.equal(byId("confirm").textContent, "Show plan");
 
 	byId("force").checked = true;
 	await byId("choices").listeners.input();
@@ -109,7 +115,8 @@ test("a forceable obstacle offers Force, which the plan and the request then car
 	assert.equal(byId("confirm").disabled, false);
 
 	await submit();
-	assert.deepEqual(calls.at(-1), ["RequestOperation", "switchover", "", 0, { to: "n2", force: true }]);
+	assert.equal(calls.at(-1), "cssc switchover --json --to=n2 --force --plan=ab");
+	assert.deepEqual(ended, [["Switch over", "moved"]]);
 });
 
 test("Force is offered once, however often the plan is refused", async () => {
@@ -125,10 +132,7 @@ test("Force is not offered if it overrides no obstacle", async () => {
 });
 
 test("Force is not offered for an error that is not a refusal", async () => {
-	await openSwitchover({
-		PlanOperation: () => fails("org.freedesktop.DBus.Error.AccessDenied"),
-		ListObstacles: () => [[obstacle("unit-masked", true)]],
-	});
+	await openSwitchover({ ListObstacles: () => [[obstacle("unit-masked", true)]] }, "--force", () => exits(3));
 	assert.equal(byId("force"), undefined);
 });
 
@@ -139,13 +143,15 @@ test("without obstacles to read, Force is not offered", async () => {
 
 test("obstacles that arrive after another choice are ignored", async () => {
 	let answer;
-	await openSwitchover({
-		PlanOperation: ({ to }) => (to === "n3" ? [["demote n1"]] : refused()),
-		ListObstacles: () =>
-			new Promise((resolve) => {
-				answer = resolve;
-			}),
-	});
+	await openSwitchover(
+		{
+			ListObstacles: () =>
+				new Promise((resolve) => {
+					answer = resolve;
+				}),
+		},
+		"--to=n3",
+	);
 	byId("choice-to").value = "n3";
 	await byId("choices").listeners.input();
 	answer([[obstacle("unit-masked", true)]]);
@@ -169,7 +175,7 @@ test("an edit runs only for the plan that is shown, and typing runs nothing", as
 	assert.deepEqual(calls, [
 		"cssc service add --json --role=master --dry-run -- we",
 		"cssc service add --json --role=master --dry-run -- web",
-		"cssc service add --json --role=master --base=5 --yes -- web",
+		"cssc service add --json --role=master --base=5 -- web",
 	]);
 	assert.deepEqual(ended, [["Add service: web", undefined]]);
 });
@@ -196,15 +202,12 @@ test("a failed edit needs a new plan, and is reported also after the dialog was 
 test("a plan is shown in the words of the command, as text, or else in those of the agent", async () => {
 	const steps = () => byId("steps").children.map((item) => item.children[0]);
 	const before = reword;
-	reword = async (args, text) => JSON.stringify([`<b>${args.join(" ")}</b> ${text}`]);
-	methods = { PlanOperation: () => [["demote", "release"]] };
-	await openDialog({ kind: "disqualify", node: "n2" });
-	assert.deepEqual(steps(), ["<b>-- disqualify n2</b> demote\nrelease"]);
+	reword = async (text) => JSON.stringify([`<b>${text}</b>`]);
 	command = planned(true);
 	await openDialog({ kind: "remove-service", name: "web.service" });
-	assert.deepEqual(steps(), ["<b>--</b> add it"]);
+	assert.deepEqual(steps(), ["<b>add it</b>"]);
 	reword = refused;
-	await openDialog({ kind: "disqualify", node: "n2" });
-	assert.deepEqual(steps(), ["demote", "release"]);
+	await openDialog({ kind: "remove-service", name: "web.service" });
+	assert.deepEqual(steps(), ["add it"]);
 	reword = before;
 });

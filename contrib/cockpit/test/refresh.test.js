@@ -3,19 +3,19 @@ import assert from "node:assert/strict";
 import { beforeEach, mock, test } from "node:test";
 import { refresher } from "../refresh.js";
 
-let busy, hidden, reads, details, unsettledReads, refresh;
+let busy, hidden, reads, details, refresh;
 
 beforeEach(() => {
 	mock.timers.reset();
 	mock.timers.enable({ apis: ["setTimeout"] });
-	[busy, hidden, reads, details, unsettledReads] = [false, false, 0, 0, 0];
+	[busy, hidden, reads, details] = [false, false, 0, 0];
 	refresh = refresher({
 		isHidden: () => hidden,
 		draw: async () => {
 			reads++;
 			return busy;
 		},
-		drawDetails: () => ++details <= unsettledReads,
+		drawDetails: () => details++,
 	});
 });
 
@@ -75,11 +75,4 @@ test("a failed read does not end the page", async () => {
 	failing();
 	await pass(1_000);
 	assert.deepEqual(calls, [true, false]);
-});
-
-test("the details are read again while a service or a check is about to change", async () => {
-	unsettledReads = 2;
-	refresh();
-	await pass(10000);
-	assert.deepEqual([reads, details], [1, 3]);
 });

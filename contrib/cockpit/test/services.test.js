@@ -23,6 +23,19 @@ test("services are in the order of their start, and a node without one is marked
 	assert.equal(rows[3].nodes[1].result.text, "–", "the unit of another role counts as idle");
 });
 
+test("a callback is missing only where its unit should run", () => {
+	const registrations = ["promote", "demote"].map((sequence) => ({
+		component: "db",
+		unit: "db.service",
+		position: { sequence, level: "1" },
+	}));
+	const other = (node, wanted) => cluster({ node, services: [{ unit: "db.service", wanted }] });
+	const here = cluster({ registrations });
+	const [row, ...others] = serviceRows(here, [here, other("n2", true), other("n3", false)]);
+	assert.deepEqual([row.place, others], ["promote 1, demote 1", []]);
+	assert.deepEqual(row.nodes.slice(1), [{ missing: true }, { missing: false }]);
+});
+
 test("the plain target of a role follows its last level", () => {
 	const here = cluster({ members: [member("a.service", "master"), member("b.service", "master-last")] });
 	assert.deepEqual(
@@ -115,6 +128,6 @@ test("a check shows its output unless it passes", () => {
 		row.nodes.map(({ result, reason }) => `${result.text} ${reason}`.trim()),
 		["✗ failing <b>no</b>", "✓ passing", "–", "? unknown"],
 	);
-	assert.equal(isUnsettled(statuses), false);
-	assert.equal(isUnsettled([check("unknown")]), true);
+	assert.equal(isUnsettled({ cluster_services: [], cluster_checks: [{ state: "failing" }] }), false);
+	assert.equal(isUnsettled({ cluster_services: [], cluster_checks: [{ state: "unknown" }] }), true);
 });

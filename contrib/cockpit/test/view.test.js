@@ -9,7 +9,7 @@ import {
 	headline,
 	isBusy,
 	nodeRows,
-	resultView,
+	operationViews,
 	runView,
 	showsLevels,
 	worstTone,
@@ -39,7 +39,7 @@ test("a node shows its level and why, from its own document while it is busy", (
 	Object.assign(status.nodes[2], { qualified: false, role: "offline", why: "locked", problem });
 	const rows = nodeRows(status);
 	assert.equal(rows[0].level, "init complete");
-	assert.deepEqual([rows[1].state.text, rows[1].level, rows[1].why], ["silent", "", ""]);
+	assert.deepEqual([rows[1].state.text, rows[1].level, rows[1].why], ["silent", "", "mute"]);
 	assert.deepEqual(rows[2].remedies, [{ kind: "qualify", node: "n3" }]);
 
 	const busy = { ...cluster({ node: "n3" }), run: heldRun };
@@ -96,21 +96,10 @@ test("only what changes without signals is read again: no held run, no finished 
 	assert.deepEqual(busyNodes(cluster()), []);
 });
 
-test("the result of an operation is told after its end, with the error", () => {
-	const failed = { id: 9, kind: "switchover", node: "n1", result: "failed", error: "n2 is lost" };
-	const status = cluster({ operations: [failed, { ...failed, id: 10, result: "running" }] });
-	assert.deepEqual(resultView(status, 9), { text: "✗ switchover of n1: failed: n2 is lost", tone: "bad" });
-	assert.equal(resultView(status, 10).text, "");
-	assert.equal(resultView(status, 0).text, "");
-});
-
-test("a switchover is no success while the new master does not serve", () => {
-	const operations = [{ id: 9, kind: "switchover", node: "n1", result: "done" }];
-	assert.deepEqual(resultView(cluster({ operations, outage: "n2: check web fails" }), 9), {
-		text: "! switchover of n1: the service is down: n2: check web fails",
-		tone: "warn",
-	});
-	assert.equal(resultView(cluster({ operations }), 9).tone, "good");
+test("a reboot has its name, and root too", () => {
+	const operations = [{ id: 9, kind: "shutdown", mode: "reboot", node: "n1", by: "uid 0 on n2", result: "running" }];
+	const [{ title, about }] = operationViews(cluster({ operations }));
+	assert.deepEqual([title, about], ["reboot of n1", "requested by root on n2"]);
 });
 
 test("the master is not ready during an outage, and a node that was never seen has not left", () => {

@@ -56,6 +56,7 @@ func TestCockpitShowsTheVerdictsOfTheCommands(t *testing.T) {
 		n.InstallUnit("replica.service", "[Service]\nType=notify\nExecStart=cssc run-callback --component replica --promote 0 --demote 0 --shut 0 -- /bin/true\n")
 	}
 	c.Boot(t)
+	harness.WaitMaster(t, c) // the browser aborts a request while the network of its node changes
 	nodes := c.Members()
 	s := verdictScene{openBrowser(t, nodes[1]).login(t, nodes[1], "root"), c, nodes[0], nodes[1], nodes[2]}
 	for _, step := range []struct {

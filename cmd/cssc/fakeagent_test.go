@@ -229,6 +229,12 @@ func (f *fakeAgent) OperationOn(_ context.Context, node levels.NodeID, asked mac
 	if asked.Kind == levels.OperationDisqualify && !asked.Force && len(f.status.Nodes) == 1 {
 		return 0, nil, fmt.Errorf("disqualify n1: %w: no other node can be master; do it anyway with --force", levels.ErrRefused)
 	}
+	if asked.Cancels && !asked.DryRun {
+		return 0, nil, fmt.Errorf("%w: none is in progress", levels.ErrRefused)
+	}
+	if asked.Cancels {
+		return 0, []string{fmt.Sprintf("finish the present step, and touch no further node: rolling-reboot, for %ds", f.id())}, nil
+	}
 	if asked.DryRun && asked.Kind.OfCluster() {
 		return 0, []string{
 			"n3 (spare): shutdown (" + asked.Mode.String() + "); voting until n1 has stopped: n3",

@@ -129,6 +129,15 @@ func TestStalePlanIsRefused(t *testing.T) {
 	}
 }
 
+// TestProgressDoesNotRefuseACancellation has a plan that differs at each read. The request must reach the agent.
+func TestProgressDoesNotRefuseACancellation(t *testing.T) {
+	t.Parallel()
+	r := onTerminal(t, clitest.ScenarioCluster(), nil, "reboot", "--rolling", "--cancel")
+	r.WaitOutput(`Continue\? \[y/N\] $`)
+	r.Type("y\r")
+	r.WaitOutput(`none is in progress`)
+}
+
 // TestInterruptDoesNotStopOperation presses Ctrl-C during the operation.
 func TestInterruptDoesNotStopOperation(t *testing.T) {
 	t.Parallel()

@@ -92,8 +92,12 @@ func planOf(ctx context.Context, agent *cli.Agent, wanted dbusapi.OperationReque
 	if wanted.Kind == levels.OperationClusterShutdown {
 		description = append(description, levels.PlanWarning+"the service ends on all nodes")
 	}
+	id := cli.PlanID(status.Master, description)
+	if wanted.Cancels { // its plan has the progress of what it ends, which differs at each read
+		id = cli.PlanID(status.Master, nil)
+	}
 
-	return PlanDocument{wanted.Kind, string(wanted.Node), wanted.Mode, plan, description, cli.PlanID(status.Master, description)}, nil
+	return PlanDocument{wanted.Kind, string(wanted.Node), wanted.Mode, plan, description, id}, nil
 }
 
 // overridden returns a warning for each objection that --force removes from the plan.

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math/bits"
 	"net/netip"
 	"os"
@@ -78,9 +79,14 @@ type comparison struct {
 	isArchiveDown bool
 }
 
+// newComparer continues with the severe differences that the last process has found. A vice loses its role for one, which restarts this
+// program. If the difference were new then, the status would pass again, and the node would get its role back.
 func newComparer(i *installation, agent cluster, a *auditor) *comparer {
 	c := &comparer{installation: i, agent: agent, auditor: a, changed: make(chan struct{}, 1)}
-	c.result.Store(&comparison{})
+	saved, _ := os.ReadFile(severePath) // there is none after a boot
+	_ = json.Unmarshal(saved, &c.severeSince)
+	known := profile.Differences{Severe: slices.Sorted(maps.Keys(c.severeSince))}
+	c.result.Store(new(c.describe(known, false, time.Now())))
 
 	return c
 }
@@ -134,7 +140,12 @@ func (c *comparer) compare(ctx context.Context, role *serverRole) error {
 	if role.isPrimary && len(found.Severe) == 0 {
 		err = os.RemoveAll(primaryProfilePath)
 	}
+	before := c.severeSince
 	result := c.describe(found, role.isPrimary, time.Now())
+	if !maps.Equal(before, c.severeSince) {
+		saved, _ := json.Marshal(c.severeSince) // the type has no value that JSON lacks
+		err = errors.Join(err, replaceFile(severePath, saved, privateMode, false))
+	}
 	result.isArchiveDown = primary.IsArchiveDown
 	c.result.Store(&result)
 

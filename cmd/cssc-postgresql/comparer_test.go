@@ -112,6 +112,28 @@ func TestProfileOfThePrimaryStaysUntilItsSuccessorLacksNothing(t *testing.T) {
 	n.expectError(n.comparer.compare(t.Context(), &serverRole{}), "JSON")
 }
 
+func TestADifferenceOutlastsARestart(t *testing.T) {
+	const severe = "the setting ssl differs from that of n2 (set it as there)"
+	n := newNode(t)
+	local := n.listen("n1")
+	n.write(primaryProfilePath, n.encodeProfile(&profile.Profile{Node: "n2", Settings: map[string]string{"ssl": "on"}}))
+	restart := func(want string) {
+		t.Helper()
+		n.comparer = newComparer(n.installation, n.cluster, n.auditor)
+		n.expect("the first obstacle", n.comparer.result.Load().obstacle, want)
+	}
+	local.answer(profileQuery, "setting|work_mem|1")
+	n.must(n.comparer.compare(t.Context(), &serverRole{}))
+	restart("warning: " + severe)
+	n.write(severePath, `{"`+severe+`": "2000-01-01T00:00:00Z"}`)
+	restart(severe)
+	n.must(n.comparer.compare(t.Context(), &serverRole{}))
+	n.expect("the obstacle after a comparison", n.comparer.result.Load().obstacle, severe)
+	local.answer(profileQuery, "setting|ssl|on")
+	n.must(n.comparer.compare(t.Context(), &serverRole{}))
+	restart("")
+}
+
 func TestOnlyAnAnswerOfThePrimaryReplacesItsProfile(t *testing.T) {
 	forEach(t, map[string][4]string{
 		"a new one": {primaryProfileQuery, "7b7d", "{}", ""}, "the same": {primaryProfileQuery, "6e756c6c", "null", ""},

@@ -50,7 +50,7 @@ func movePaths(root string) (restore func()) {
 	before := map[*string]string{}
 	for _, path := range []*string{
 		&configPath, &passwordPath, &componentPath, &unitDirectory, &killedGroup, &recordPath, &keptListPath, &primaryProfilePath,
-		&runDirectory, &passfilePath, &ownProfilePath, &outerLink, &settingsPath, &reloadedPath, &restoreScriptPath, &missedPath,
+		&runDirectory, &severePath, &passfilePath, &ownProfilePath, &outerLink, &settingsPath, &reloadedPath, &restoreScriptPath, &missedPath,
 		&debianDirectory,
 	} {
 		before[path] = *path

@@ -38,6 +38,8 @@ var (
 	passfilePath   = runDirectory + "/pgpass"
 	ownProfilePath = runDirectory + "/profile.json"
 	outerLink      = runDirectory + "/archive"
+	// severePath has the beginning of each severe difference from the primary.
+	severePath = runDirectory + "/differences.json"
 	// settingsPath is the server's main configuration file. It includes the user's.
 	settingsPath = runDirectory + "/postgresql.conf"
 	// reloadedPath is replaced by each reload, which may follow a change of any file.

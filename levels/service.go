@@ -1,5 +1,11 @@
 package levels
 
+import "time"
+
+// MinRunTime is how long a unit without a check must stay active to count as started. With Type=simple, it is active before it has read
+// its files.
+const MinRunTime = time.Second
+
 // ServiceState says how a service is on one node. Later versions may add states.
 type ServiceState string
 

@@ -311,7 +311,7 @@ func (s *session) isBoundBy(ctx context.Context, unit string) bool {
 }
 
 func hasExitedAtOnce(st *state, properties propertyValues) bool {
-	return value[string](properties, "Result") == "exit-code" && st.activeExit.since(st.activeEnter) < minRunTime
+	return value[string](properties, "Result") == "exit-code" && st.activeExit.since(st.activeEnter) < levels.MinRunTime
 }
 
 // endProperties returns those that classifyEnd needs.

@@ -18,8 +18,6 @@ const (
 	// loopExits is the number of exits in a row that make a restart loop. A run of stableRunTime ends the row.
 	loopExits     = 3
 	stableRunTime = time.Minute
-	// minRunTime is how long a unit must stay active to count as started. With Type=simple, it is active before it has read its files.
-	minRunTime = time.Second
 )
 
 // restartHistory describes the recent exits of one unit after which systemd restarts it.
@@ -73,7 +71,7 @@ func (h *restartHistory) isStoppedByJob(st *state) bool {
 func (h *restartHistory) classify(st *state, now monotonic) (outcome levels.Outcome, reason string, validFor time.Duration) {
 	why := cmp.Or(h.why, "it exits")
 	if st.active() && h.exits >= loopExits && h.runTime > 0 { // a start that succeeds after failed ones follows a repair
-		validFor = min(max(2*h.runTime, minRunTime), stableRunTime) - now.since(st.activeEnter)
+		validFor = min(max(2*h.runTime, levels.MinRunTime), stableRunTime) - now.since(st.activeEnter)
 	}
 	switch {
 	case h.isStoppedByJob(st): // the past says nothing until it exits again
@@ -171,7 +169,8 @@ func (w *restartWatch) classify(states map[string]*state, reasons map[string]str
 		outcome, reason, validFor := h.classify(st, now)
 		if outcome != levels.OutcomeDone {
 			members = append(members, levels.Member{
-				Unit: unit, Outcome: outcome, Reason: reason, HasExitedAtOnce: h.runTime < minRunTime, IsInLoop: outcome == levels.OutcomeFailed,
+				Unit: unit, Outcome: outcome, Reason: reason,
+				HasExitedAtOnce: h.runTime < levels.MinRunTime, IsInLoop: outcome == levels.OutcomeFailed,
 			})
 		}
 		if validFor > 0 && (next == 0 || validFor < next) {

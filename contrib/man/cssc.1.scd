@@ -164,7 +164,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 *cssc service add* _UNIT_
 	Add a _[[service]]_. A path stands for its mount unit, and a Quadlet's file for its service. The plan warns of what *cssc verify* would
 	newly find. The command waits, unless forced, until the unit runs, its checks pass and another node reaches their ports; without a check,
-	the unit must last half a second. Otherwise it exits with 6, and the service stays configured.
+	the unit must last a second. Otherwise it exits with 6, and the service stays configured.
 
 	*--role* _ROLE_, *--level* _LEVEL_, *--data* _KIND_
 		Set these keys. Separate several roles by commas. Without *data*, a service of the master that has written local files is refused. With

@@ -1,16 +1,9 @@
 package recovery
 
-import (
-	"time"
-
-	"github.com/cssc-ha/cssc/levels"
-)
+import "github.com/cssc-ha/cssc/levels"
 
 // A service that was added to the cluster and has never run on any node probably has a mistake, which every node would show. No client
 // depends on it yet. So it is only restarted: it moves no role, marks no node, and keeps only other new services from starting.
-
-// trialTime is how long a service without a check must stay up. With Type=simple it is active before it has read its files.
-const trialTime = time.Second
 
 // novelty says whether a service has ever run.
 type novelty struct {
@@ -80,7 +73,7 @@ func (s *Supervision) FollowNewServices(work *Work, isAtRest bool) {
 		case isUp && hasCheck:
 			s.noteHasRun(u)
 		case isUp && u.novelty.trial == untried:
-			u.novelty = novelty{isListed: true, trial: onTrial, provenAt: s.Now.Add(trialTime), forgetAt: s.Now.Add(s.memory())}
+			u.novelty = novelty{isListed: true, trial: onTrial, provenAt: s.Now.Add(levels.MinRunTime), forgetAt: s.Now.Add(s.memory())}
 		case !isUp && u.novelty.trial == onTrial:
 			u.novelty = novelty{isListed: true}
 		}

@@ -25,10 +25,6 @@ const masterTimeout = 10 * time.Second
 // foundingTimeout limits the wait for the master of a group, which a sole voter delays by 35 s after a boot.
 const foundingTimeout = 45 * time.Second
 
-// earlyExitWindow is how long a new service without a check must keep running. systemd calls one of Type=simple active before its
-// program has been loaded.
-const earlyExitWindow = 500 * time.Millisecond
-
 const rollbackHint = "return to the previous configuration: cssc config rollback"
 
 // rolloutFollower reports how the nodes take up a configuration that a quorum has saved.
@@ -359,7 +355,7 @@ func (f *rolloutFollower) awaitEarlyExit(verdict diagnose.Verdict, status *level
 	if verdict.Failure+verdict.Pending != "" || !isNew || !isWanted || isChecked {
 		return verdict
 	}
-	if *runsSince = cmp.Or(*runsSince, time.Now()); time.Since(*runsSince) < earlyExitWindow {
+	if *runsSince = cmp.Or(*runsSince, time.Now()); time.Since(*runsSince) < levels.MinRunTime {
 		verdict.Pending = unit + " on " + string(status.Node)
 	}
 

@@ -31,11 +31,11 @@ func clusterProblems(status *levels.Status) []levels.Problem {
 		replicationProblems(status), failoverProblems(status))
 }
 
-// lacksMaster is Headless, and includes a node that still joins or initializes after its boot, once the election gives a reason. A node
-// that has no record yet reports its missing vote instead.
+// lacksMaster is Headless, and includes a node that joins, initializes or shuts down, once the election gives a reason. A node that has no
+// record yet reports its missing vote instead.
 func lacksMaster(status *levels.Status) bool {
-	isStarting := status.State == levels.StateJoining || status.State == levels.StateInitializing
-	isWaiting := isStarting && status.Master == "" && status.Why != ""
+	isOnItsWay := slices.Contains([]levels.NodeState{levels.StateJoining, levels.StateInitializing, levels.StateShuttingDown}, status.State)
+	isWaiting := isOnItsWay && status.Master == "" && status.Why != ""
 
 	return status.Headless || isWaiting && !isInTransition(status)
 }

@@ -45,6 +45,8 @@ type loop struct {
 	isConnected, isReady bool
 	// primaryChanges is that of the levels at the last resync.
 	primaryChanges uint64
+	// stops are those that the levels have not seen yet.
+	stops resync.Stops
 	// outage is that of the last status, apart from a wait of an elected master.
 	outage levels.Outage
 }

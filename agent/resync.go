@@ -26,6 +26,7 @@ func (l *loop) startResync(levels.Instant) {
 	known := l.Units.Members
 	query := &resync.Query{IsFirst: !l.Startup.AcceptsRequests, Tasks: l.Units.Begun, Marker: activeconfig.Marker(c)}
 	query.Expected, query.Observed = l.expected()
+	query.Started = l.Levels.StartedInRun()
 	if changes := l.Levels.PrimaryChanges(); changes != l.primaryChanges { // a client may exit whenever it loses its server
 		l.primaryChanges = changes
 		l.Units.Port.ForgetExits(l.Levels.MembersWithoutPrimaries())
@@ -179,13 +180,18 @@ func (l *loop) applyMembers(found resyncResult) {
 // since, because the result may be outdated.
 func (l *loop) applyEnded(found resyncResult) {
 	found.Ended = l.Units.WithoutScripts(found.Ended)
+	l.stops.Recall(found.Ended)
 	switch {
 	case len(found.Observed) == 0:
+		l.stops = l.stops.Note(found.EndedInRun)
 	case l.View.Role == levels.RoleMaster && l.Role.Decision().Lost: // the guard may have killed them
 	case found.Tasks != l.Units.Begun:
 		l.Resync.Request()
-	case !sameEnded(found.Ended, l.View.EndedMembers, found.synced):
-		l.Push(machine.MembersEnded{Members: found.Ended, DuringSync: found.wasSyncing, Synced: found.synced})
+	default:
+		l.stops = nil
+		if !sameEnded(found.Ended, l.View.EndedMembers, found.synced) {
+			l.Push(machine.MembersEnded{Members: found.Ended, DuringSync: found.wasSyncing, Synced: found.synced})
+		}
 	}
 }
 

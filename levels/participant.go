@@ -143,6 +143,8 @@ type Member struct {
 	StoppedNeed string `json:"stopped_need,omitempty"`
 	// Packages is set for a unit that is stopped or stopping.
 	Packages PackageActivity `json:"packages,omitempty"`
+	// WasInUpgrade means that it has stopped during a run, while its package was changing.
+	WasInUpgrade bool `json:"was_in_upgrade,omitempty"`
 }
 
 // FailureReason returns the reason of a result that is no success. It is never empty.

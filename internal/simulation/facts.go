@@ -11,7 +11,7 @@ import (
 //
 //	set:KEY=VALUE    the cssc.toml of self
 //	WHO:FAULT        a fault that is present, or "off"
-//	WHO:EVENT        wiped, declared-off, started-without-agent, upgraded-during-a-start, had:FAULT
+//	WHO:EVENT        wiped, declared-off, started-without-agent, had:FAULT
 //	WHO:says:KIND    a problem in its status
 //	had:FAULT        a fault of the clients' network at some time
 //	did:COMMAND      accepted at some time; refused:COMMAND although the status has named it

@@ -289,9 +289,6 @@ func (u *unit) stopByHand(step history.Step) {
 	if isUpgrade {
 		s.upgrades = append(s.upgrades, u.name)
 	}
-	if isUpgrade && slices.ContainsFunc(s.systemd.units, func(other *unit) bool { return other != u && other.state == unitActivating }) {
-		s.world.judge.noteEvent(s.machine, "upgraded-during-a-start")
-	}
 	u.stop(bySystem)
 	u.isStoppedByHand = true
 	u.isKept = true

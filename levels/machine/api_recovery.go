@@ -56,6 +56,15 @@ func (m *Machine) ObservedUnits() []string {
 	return m.supervision().Observed()
 }
 
+// StartedInRun returns the units that should be active during a run that starts services, sorted. They become ObservedUnits after it.
+func (m *Machine) StartedInRun() []string {
+	if m.isAtRest() || m.state.Run == nil || !m.state.Run.startsServices() {
+		return nil
+	}
+
+	return m.supervision().Observed()
+}
+
 // Expects reports whether a target wants the unit, and whether the unit must run now: an active target has started it, and it has not
 // ended since, or systemd is about to start it again.
 func (m *Machine) Expects(unit string) (isMember, mustRun bool) {

@@ -76,7 +76,7 @@ func (i *incident) beginStop(member *levels.Member) {
 	if member.IsNeedAway || member.WasStoppedAlong {
 		i.stop = stoppedAlong
 	}
-	if member.Packages == levels.PackagesChanging {
+	if member.Packages == levels.PackagesChanging || member.WasInUpgrade {
 		i.upgrade = upgradeRunning
 	}
 	i.seen.wasUnwatched = member.IsEndUnseen

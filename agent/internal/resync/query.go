@@ -38,7 +38,10 @@ type Query struct {
 	// Observed are the units that should be active, and Ended those of them that are not.
 	Observed []string
 	Ended    []levels.Member
-	// Unanswered are those that are active, but leave their clients without an answer.
+	// Started are the units that a run in progress has started or found, and EndedInRun those of them that are not active.
+	Started    []string
+	EndedInRun []levels.Member
+	// Unanswered are observed units that are active, but leave their clients without an answer.
 	Unanswered []serviceunit.Unanswered
 	// FailedReload is one of them whose last reload has failed.
 	FailedReload string
@@ -104,12 +107,13 @@ func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Dur
 	if q.Err == nil && len(q.Suspects) > 0 {
 		q.Active, _ = units.Active(ctx, q.Suspects) // the next resync tries again
 	}
-	if q.Err == nil && len(q.Observed)+len(q.Clients.Units) > 0 { // in one call, because it sets the units to watch
+	if watched := lists.Union(q.Observed, q.Started, q.Clients.Units); q.Err == nil && len(watched) > 0 { // in one call, because it sets the units to watch
 		q.OwnServers = units.ShareServers(q.KnownServers)
-		q.Ended, q.Err = units.Ended(ctx, lists.Union(q.Observed, q.Clients.Units))
-		q.Unanswered = units.Unanswered()
-		q.Clients.Ended = lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Clients.Units, m.Unit) })
-		q.Ended = lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Observed, m.Unit) })
+		q.Ended, q.Err = units.Ended(ctx, watched)
+		q.Unanswered = lists.Filter(units.Unanswered(), func(u serviceunit.Unanswered) bool { return !slices.Contains(q.Started, u.Unit) })
+		q.Clients.Ended = q.endedOf(q.Clients.Units)
+		q.EndedInRun = q.endedOf(q.Started)
+		q.Ended = q.endedOf(q.Observed)
 		q.Clients.Starts = units.Starts(ctx, q.Clients.Units)
 	}
 	if q.Err == nil {
@@ -119,6 +123,10 @@ func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Dur
 	if q.Err == nil && len(q.Reporters) > 0 {
 		q.Reported, _ = units.StatusTexts(ctx, q.Reporters) // the next resync tries again
 	}
+}
+
+func (q *Query) endedOf(units []string) []levels.Member {
+	return lists.Filter(q.Ended, func(m levels.Member) bool { return slices.Contains(units, m.Unit) })
 }
 
 // queryMissing finds the listed services among the unstartable members, and gives their problems the advice that fits.

@@ -28,6 +28,8 @@ type Schedule struct {
 	// clients and progress are from the last call of WatchClients.
 	clients  []string
 	progress progress
+	// readAt is the progress at the beginning of the last resync.
+	readAt progress
 }
 
 // progress is what the levels are doing.
@@ -71,9 +73,10 @@ func (s *Schedule) WatchClients(units []string, view *levels.View) {
 // Clients returns the last list of WatchClients.
 func (s *Schedule) Clients() []string { return s.clients }
 
-// NoteChange plans a resync for a change of units. During a run each started unit is a change, so they share one resync.
+// NoteChange plans a resync for a change of units. During a run each started unit is a change, so they share one resync. But a
+// change at a level that has outlasted a resync may be a stop, whose cause can be gone in a second.
 func (s *Schedule) NoteChange() {
-	if s.hasRun() && len(s.clients) == 0 {
+	if s.hasRun() && len(s.clients) == 0 && s.progress != s.readAt {
 		s.Within(BusyInterval)
 	} else {
 		s.Request()
@@ -84,6 +87,7 @@ func (s *Schedule) NoteChange() {
 func (s *Schedule) Begin() bool {
 	s.isRequested = s.isActive
 	s.isActive = true
+	s.readAt = s.progress
 
 	return !s.isRequested
 }

@@ -31,9 +31,18 @@ func TestChangesDuringARunShareOneResync(t *testing.T) {
 	s := New(func() levels.Instant { return 0 }, func() bool { return hasRun })
 	s.Enable()
 	s.Reset(IdleInterval)
+	s.WatchClients(nil, &levels.View{Run: &levels.RunView{Level: 1}})
 	if s.NoteChange(); s.Deadline().Sub(0) != 2*BusyInterval {
 		t.Errorf("during a run: due after %v, want %v", s.Deadline().Sub(0), 2*BusyInterval)
 	}
+	s.Begin()
+	s.Reset(IdleInterval)
+	if s.NoteChange(); s.Deadline() != 0 {
+		t.Errorf("at a slow level: due after %v, want at once", s.Deadline().Sub(0))
+	}
+	s.Begin()
+	s.Reset(IdleInterval)
+	s.WatchClients(nil, &levels.View{})
 	hasRun = false
 	if s.NoteChange(); s.Deadline() != 0 {
 		t.Errorf("idle: due after %v, want at once", s.Deadline().Sub(0))

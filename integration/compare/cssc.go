@@ -19,12 +19,9 @@ func (c cssc) tree() (string, error) {
 	return lab.CommitTree(c.commit)
 }
 
-// hasOwnWitness reports whether the third machine runs cssc-witness. Before 0.4, a witness was a node.
-func (c cssc) hasOwnWitness(s *site) bool { return s.witness != nil && c.commit != thirdCommit }
-
 func (c cssc) configure(s *site) {
 	members := s.lab.Nodes()
-	if c.hasOwnWitness(s) {
+	if s.witness != nil {
 		members = s.servers
 		s.enable(s.witness, "cssc-witness")
 	}
@@ -43,7 +40,7 @@ func (cssc) config(s *site, members []*lab.Node) string {
 	var text strings.Builder
 	text.WriteString("[cluster]\nname = \"lab\"\n[security]\nkeyring = \"/etc/cssc/keyring\"\n")
 	for _, node := range members {
-		fmt.Fprintf(&text, "[[node]]\nname = %q\naddress = %q\neligible = %t\n", node.Name, node.Address, node != s.witness)
+		fmt.Fprintf(&text, "[[node]]\nname = %q\naddress = %q\n", node.Name, node.Address)
 	}
 	for _, board := range s.boards {
 		text.WriteString(board.Entry())
@@ -105,14 +102,14 @@ case $status in
 esac
 echo "$status"; exit 1`
 
-func (c cssc) start(s *site) {
+func (cssc) start(s *site) {
 	s.boot(s.lab.Nodes()...)
 	n1 := s.servers[0]
 	s.await(n1, inOrder)
 	if s.row.spared != "" {
 		s.await(n1, "export CSSC_GROUP="+secondGroup+"; cssc status | grep 'master=n2 master_ready=yes vice=n1' || { cssc switchover --to n2 --yes; false; }")
 	}
-	if c.hasOwnWitness(s) {
+	if s.witness != nil {
 		s.addWitness()
 	}
 	for _, node := range s.servers {
@@ -143,8 +140,8 @@ cssc() { text=$(command cssc "$@" 2>&1); code=$?; printf '%s\n' "$text" >&3; pri
 exec 3>&1 >/dev/null
 `
 
-func (c cssc) commands() map[string]string {
-	commands := map[string]string{
+func (cssc) commands() map[string]string {
+	return map[string]string{
 		"switchover": "cssc switchover --yes",
 		"lock":       "cssc lock --yes",
 		"unlock":     "cssc unlock",
@@ -159,9 +156,4 @@ func (c cssc) commands() map[string]string {
 		"status":     "cssc status --check",
 		"report":     "cssc status",
 	}
-	if c.commit == thirdCommit {
-		commands["service"], commands["pause"], commands["resume"] = `systemctl "$1" "$2"`, "", ""
-	}
-
-	return commands
 }

@@ -38,11 +38,10 @@ type Scenario struct {
 	needsPacemaker bool
 	hasWeights     bool
 	// spared is set in an active-active pair: the node whose address must miss no request, or "none".
-	spared  string
-	without []string
-	limits  map[string]float64
-	steps   []step
-	files   map[string]string
+	spared string
+	limits map[string]float64
+	steps  []step
+	files  map[string]string
 }
 
 // Row is a scenario on one kind of cluster.
@@ -136,17 +135,13 @@ func (s *Scenario) parseLine(line string) error {
 		s.needsPacemaker, s.hasWeights = s.needsPacemaker || rest == Pacemaker, rest == weighted
 
 		return oneOf([]string{rest}, Pacemaker, weighted)
-	case "without":
-		s.without = args
-
-		return oneOf(args, Third, Fourth)
 	case "expect":
 		limits, err := parseFigures(args)
 		maps.Copy(s.limits, limits)
 
 		return err
 	case "active-active":
-		s.spared, s.without = strings.TrimPrefix(rest, "spares "), []string{Third, Fourth}
+		s.spared = strings.TrimPrefix(rest, "spares ")
 
 		return oneOf([]string{rest}, "spares n1", "spares n2", "spares none")
 	case "replicas":

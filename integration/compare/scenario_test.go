@@ -82,11 +82,10 @@ func TestMistakesInAScenarioAreRefused(t *testing.T) {
 
 func TestSystemsOfARow(t *testing.T) {
 	for text, want := range map[string]string{
-		"cluster three\nservice nginx":              "cssc 0.3 0.4 keepalived",
-		"cluster available\nservice nginx":          "cssc 0.4 keepalived",
-		"cluster fence\nservice nginx":              "cssc 0.3 0.4 pacemaker",
-		"cluster witness\nservice redis-server":     "cssc 0.3 0.4 pacemaker",
-		"cluster three\nservice nginx\nwithout 0.3": "cssc 0.4 keepalived",
+		"cluster three\nservice nginx":          "cssc released keepalived",
+		"cluster available\nservice nginx":      "cssc released keepalived",
+		"cluster fence\nservice nginx":          "cssc released pacemaker",
+		"cluster witness\nservice redis-server": "cssc released pacemaker",
 	} {
 		if got := strings.Join(load(t, text+"\n+1s end").Systems(), " "); got != want {
 			t.Errorf("%q: got %s, want %s", text, got, want)

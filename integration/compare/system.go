@@ -1,22 +1,13 @@
 package compare
 
-import (
-	"slices"
-)
+import "github.com/cssc-ha/cssc/integration/lab"
 
 // The names of the systems.
 const (
 	Current    = "cssc"
-	Third      = "0.3"
-	Fourth     = "0.4"
+	Released   = "released"
 	Keepalived = "keepalived"
 	Pacemaker  = "pacemaker"
-)
-
-// The commits of [Third] and [Fourth].
-const (
-	thirdCommit  = "31f96baa"
-	fourthCommit = "fc79fd5d"
 )
 
 // manager is what differs between the systems.
@@ -33,16 +24,15 @@ type manager interface {
 
 // Systems returns the systems that play the row. The last one is the rival.
 func (r Row) Systems() []string {
-	systems := []string{Current, Third, Fourth, Keepalived}
+	rival := Keepalived
 	if r.needsPacemaker || r.Cluster == fenced {
-		systems[3] = Pacemaker
+		rival = Pacemaker
+	}
+	if r.isMove() {
+		return []string{Current, rival}
 	}
 
-	return slices.DeleteFunc(systems, func(name string) bool {
-		isRelease := name == Third || name == Fourth
-
-		return slices.Contains(r.without, name) || name == Third && r.Cluster == available || isRelease && r.isMove()
-	})
+	return []string{Current, Released, rival}
 }
 
 func (r Row) managerOf(system string) manager {
@@ -62,9 +52,11 @@ func managerOf(system string) manager {
 		return keepalived{}
 	case Pacemaker:
 		return pacemaker{}
+	case Released:
+		return cssc{commit: lab.LastRelease}
 	}
 
-	return cssc{commit: map[string]string{Third: thirdCommit, Fourth: fourthCommit}[system]}
+	return cssc{}
 }
 
 // unitCommand is the script of the step manager.

@@ -66,10 +66,10 @@ func (r Result) String() string {
 // Print writes the rows with their verdicts.
 func (t Table) Print(w io.Writer, rows []Row, judge Judge) {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(table, "ROW\tCSSC\t0.3\t0.4\tKEEPALIVED\tPACEMAKER\tVERDICT")
+	_, _ = fmt.Fprintln(table, "ROW\tCSSC\tRELEASED\tKEEPALIVED\tPACEMAKER\tVERDICT")
 	for _, row := range rows {
 		cells := []string{row.String()}
-		for _, system := range []string{Current, Third, Fourth, Keepalived, Pacemaker} {
+		for _, system := range []string{Current, Released, Keepalived, Pacemaker} {
 			cells = append(cells, "-")
 			if r, exists := t[row.String()].of(system); exists {
 				cells[len(cells)-1] = r.String()

@@ -1,4 +1,4 @@
-// Command compare plays scenarios against cssc, its releases and its rivals, and prints one table. "make compare" runs it, and
+// Command compare plays scenarios against cssc, its last release and its rivals, and prints one table. "make compare" runs it, and
 // docs/internals/compare.md describes it.
 //
 // Its arguments are folders, scenarios or rows. Without any, it plays all rows and replaces integration/compare/results.tsv.
@@ -32,7 +32,7 @@ const (
 	losses  = folder + "/known-losses.txt"
 	logs    = "build/compare"
 
-	// usualSystems leaves the releases out. They would double the time and the load, and the ceilings show a regression more exactly.
+	// usualSystems leaves the release out. It would add to the time and the load, and the ceilings show a regression more exactly.
 	usualSystems = "cssc,rival"
 )
 
@@ -56,7 +56,7 @@ type run struct {
 
 func main() {
 	r := &run{table: compare.Table{}}
-	flag.StringVar(&r.systems, "systems", usualSystems, "the systems that play, with commas between them: cssc, 0.3, 0.4, rival")
+	flag.StringVar(&r.systems, "systems", usualSystems, "the systems that play, with commas between them: cssc, released, rival")
 	flag.IntVar(&r.jobs, "jobs", 2*runtime.NumCPU(), "rows that are played at the same time")
 	flag.BoolVar(&r.isImportant, "important", false, "only the rows of the release check")
 	flag.BoolVar(&r.isOnlyShown, "show", false, "play nothing, and print the last full run")
@@ -112,8 +112,8 @@ func (r *run) load(names []string) ([]compare.Row, error) {
 		}
 	}
 	for system := range strings.SplitSeq(r.systems, ",") {
-		if !slices.Contains([]string{compare.Current, compare.Third, compare.Fourth, "rival"}, system) {
-			return nil, fmt.Errorf("there is no system %q; choose among cssc, 0.3, 0.4 and rival", system)
+		if !slices.Contains([]string{compare.Current, compare.Released, "rival"}, system) {
+			return nil, fmt.Errorf("there is no system %q; choose among cssc, released and rival", system)
 		}
 	}
 
@@ -137,7 +137,7 @@ func (r *run) selected(systems []string) []string {
 func (r *run) playAll(ctx context.Context, rows []compare.Row) error {
 	fmt.Fprintln(os.Stderr, "preparing the root file system and the versions of cssc")
 	version, err := exec.CommandContext(ctx, "contrib/packages/version.sh").Output()
-	if err = errors.Join(err, compare.Prepare(ctx, r.selected([]string{compare.Current, compare.Third, compare.Fourth}))); err != nil {
+	if err = errors.Join(err, compare.Prepare(ctx, r.selected([]string{compare.Current, compare.Released}))); err != nil {
 		return err
 	}
 	defer lab.RaiseOwnPriority()()

@@ -30,8 +30,8 @@ and given drop-ins like any other. The guide is /usr/share/doc/cssc/docs/address
 ## Lists
 
 All _ips_ of one role and level share a unit, such as cssc-addresses@master.service, cssc-addresses@master-0.service or
-cssc-addresses@vice-fallback.service. It starts when all its addresses are there, and fails with the first one that fails, which it names.
-Drop-ins of cssc-address@.service do not apply to it, and it cannot have a process of its own.
+cssc-addresses@vice-fallback.service. It starts when all its addresses are there, and fails with the first one that fails. Drop-ins of
+cssc-address@.service do not apply to it, and it cannot have a process of its own.
 
 A change of the list reloads the unit, and does not disturb the other addresses. An address that cannot be added then does not fail the
 unit: *cssc status* shows it as failed, and the program tries again after 10 s. An address that changes only its unit stays on the
@@ -40,8 +40,7 @@ interface.
 ## The lease
 
 An address has a lifetime of 1 s, which the program renews every 250 ms while the lease lasts. So the kernel removes the address even if all
-processes are frozen. In a pair without a witness, no node takes over merely because time has passed. The lifetime there is 5 s, and is
-renewed every 4 s.
+processes are frozen. In a pair without a witness, whose lease has no end, the lifetime is 5 s, and is renewed every 4 s.
 
 - The kernel counts lifetimes in whole seconds, so it cannot enforce a lease under 1.8 s, as in the profiles _fast_ and _floor_. The program
   then removes the address itself.
@@ -50,14 +49,13 @@ renewed every 4 s.
 
 ## The address of the vice
 
-Two nodes may briefly both be vice after a network cut, so the vice's address has its own lease, as long as the master's, but at least 2 s.
-The master grants it, so no node has the address while there is no master.
+Two nodes may briefly both be vice after a network cut, since that role has no lease. So the vice's address has its own, as long as the
+master's, but at least 2 s. The master grants it, so no node has the address while there is no master.
 
 The start of a vice's address waits up to 10 s for the vice's lease, except with _fallback_. After that, the address is added as soon as the
 lease is granted.
 
-With _fallback_, the master has the address while the vice cannot serve. Each move waits for the previous lease to end, so that the address
-is never on two nodes:
+With _fallback_, each move waits for the previous lease to end, so that the address is never on two nodes:
 
 - If the vice is lost, the address moves to the master after two leases.
 - If the vice becomes less healthy than the master, the address moves after one lease. All addresses of the vice share that lease, so this
@@ -89,7 +87,7 @@ then reach only the node itself.
 
 Before it adds the address, the program asks by ARP or neighbor discovery whether another machine uses it. If one still answers after 3 s,
 the unit fails. Once the address is added, the program announces it (gratuitous ARP) every 2 s, and keeps testing for a conflict, in which
-the address stays. *cssc status* and the journal name the other machine.
+the address stays.
 
 An entry that another program has set on this node is a conflict too. The exception is one without a network on lo, for IPv4 only with
 arp_ignore 1 or 2.
@@ -245,7 +243,7 @@ Without an action such as *--start*, the program keeps one address itself until 
 
 # DIAGNOSTICS
 
-*cssc status* shows why an address could not be added. *journalctl -u 'cssc-address\*'* also shows each repair.
+*journalctl -u 'cssc-address\*'* shows each failure and each repair.
 
 # EXAMPLES
 

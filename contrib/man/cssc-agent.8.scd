@@ -15,8 +15,8 @@ cssc-agent.service
 
 # DESCRIPTION
 
-One agent runs on each node. The agents elect a master, see *cssc-safety*(7), and run the sequences of levels with their units
-(*cssc-units*(7)) and callbacks (*org.cssc.Agent1*(5)).
+The agents of the nodes elect a master, see *cssc-safety*(7), and run the sequences of levels with their units (*cssc-units*(7)) and
+callbacks (*org.cssc.Agent1*(5)).
 
 ## Start
 
@@ -41,8 +41,7 @@ progress, and then up to 5 s for the successor.
 
 ## Shutdown of the node
 
-*reboot*, *poweroff* and *shutdown* wait while the agent runs the sequences of *cssc shutdown*, for at most InhibitDelayMaxSec= of
-logind. *cssc status* says if that is too short. logind has one limit for all programs, and cssc raises it to an hour.
+*reboot*, *poweroff* and *shutdown* wait while the agent runs the sequences of *cssc shutdown*, for at most InhibitDelayMaxSec= of logind.
 
 Shutdowns that bypass logind, such as *systemctl start reboot.target* or Ctrl-Alt-Del, first stop *cssc-leave.service*. It calls the
 callbacks, and then systemd stops the units of the levels in reverse order. The network stays until the end. Before systemd 251, root's
@@ -58,8 +57,8 @@ Such a shutdown has these limits, because systemd has already queued its stop jo
 
 ## The first election
 
-Without *cssc init*, the first election waits until all nodes have answered, or until *cssc voter reset*. If the only node with a record of
-the voters cannot be master, run *cssc voter forget* there.
+Without *cssc init*, the first election needs every node, see *cssc-safety*(7). If the only node with a record of the voters cannot be
+master, run *cssc voter forget* there.
 
 ## A node that returns
 
@@ -139,7 +138,7 @@ The body has the reason and the master, as JSON for clients that accept _applica
 	This node is not the master, and its replicated services report that their copies are recent enough for readers.
 
 */ready*
-	/node answers 200, and the master is ready: its units run and none of its checks fails.
+	/node answers 200, and the master is ready, as *cssc status* defines it.
 
 */node*
 	Init is complete on this node, the units of init and ready run, no check of them or of the node fails, and no shutdown has begun, with any
@@ -184,7 +183,7 @@ slow disk, so that these arrive once. _group-failed_ is an event only when a gro
 
 # SECURITY
 
-Root on any node is root on every node; _SECURITY.md_ lists who can do what.
+_SECURITY.md_ lists who can do what.
 
 If the first key of the keyring is one that a rotation has dropped, the agent puts the keys in use back at its start, at a reload and at a
 rotation. It keeps them in /var/lib/cssc/keys.json. To load such a keyring all the same, delete that file first.
@@ -255,7 +254,7 @@ quota, which the agent shares.
 	history, the log and the marker _standalone_. A damaged file is renamed, reported and never used.
 
 /usr/lib/systemd/logind.conf.d/zz-cssc.conf
-	Makes logind wait long enough for a shutdown with the default time limits.
+	Makes logind wait an hour, enough for a shutdown with the default time limits.
 
 /usr/lib/systemd/system-preset/90-cssc.preset
 	Keeps the services disabled after the installation.
@@ -265,8 +264,6 @@ quota, which the agent shares.
 Every kind of message has a MESSAGE_ID, which *journalctl -x* explains. Journal fields begin with CSSC_:
 *journalctl CSSC_COMPONENT=web.service* finds the messages of a component, *journalctl CSSC_RUN=7* those of a run, and
 *journalctl CSSC_GROUP=db* those of a group.
-
-*systemctl status cssc-agent* shows role, level and master in one line.
 
 The agent and the guard never wait for journald, because they must act before a lease ends.
 

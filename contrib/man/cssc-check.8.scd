@@ -57,8 +57,7 @@ Commands with _keepalived = true_ run only while the dummy process runs.
 
 # THE NETWORK CHECK
 
-The implicit check _port:INTERFACE_ or _port:NETWORK_ finds an interface that has a carrier but passes no traffic. It asks two machines by
-ARP or neighbor discovery, within _limits.arp_rate_; /usr/share/doc/cssc/docs/networks.md has the effects and the limits.
+/usr/share/doc/cssc/docs/networks.md explains the implicit check _port:INTERFACE_ or _port:NETWORK_, which uses ARP or neighbor discovery.
 Its state is:
 
 *passing*
@@ -67,10 +66,9 @@ Its state is:
 	it is no problem. _peer_lost_ adds that the only other node in that network has stopped answering.
 
 *failing*
-	The gateway, or two machines, no longer answer. The check passes again after four answers in a row. One answer is enough if the gateway
-	is the only machine that was ever seen.
-	The check also fails if it has lost all answers, while another node has had some from outside the cluster for 5 s. One answer ends that.
-	A failover goes only to a node whose check passes and is not _untested_, because any other node may have the same fault.
+	The gateway, or two machines, no longer answer. The check also fails if it has lost all answers, while another node has had some from
+	outside the cluster for 5 s. It passes again after at most four answers in a row. A failover goes only to a node whose check passes and is
+	not _untested_, because any other node may have the same fault.
 
 *unknown*
 	Nobody has answered yet since the start or the new carrier.
@@ -81,8 +79,6 @@ Its state is:
 The check sends a request every 0.6 s, and at most five a second while nobody answers, so it finds a dead port within 2.8 s.
 
 - A port that loses some packets still serves clients, so the check fails only if more than three quarters are lost.
-- If more than a third is lost, the node could miss the answer of a master. Its network then counts as unreliable, also for up to 15 s
-  afterwards. That delays a takeover between two nodes, see *cssc-safety*(7).
 - A node that can reach only the gateway, as behind an isolated port, asks half as often, because the gateway may limit its answers. It
   finds a dead port within about 5 s.
 - If all known machines disappear at once, that looks like a dead port. The check then fails until any machine answers.
@@ -144,8 +140,7 @@ A command gets only *PATH*, *LANG*, *USER*, *LOGNAME*, *HOME* and these:
 
 # DIAGNOSTICS
 
-The agent logs when a check begins to fail and when it passes again. *wait* logs the cause of a wait every 10 seconds, in the journal
-of the service. cssc-check.service itself logs only a warning if commands get no control groups.
+The results of the checks are in the agent's journal. *wait* logs to the journal of its service.
 
 # EXAMPLES
 

@@ -38,8 +38,8 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 
 *setup*
 	Replicates _DEVICE_ of this node, which must be the master, and mounts it. It keeps an ext4 or XFS file system if DRBD's metadata fit
-	behind it, and otherwise prints the command that shrinks it. The device must be neither mounted nor in /etc/fstab, and _DIRECTORY_
-	must be empty, and neither below nor above that of another disk. It prints the token for the other node.
+	behind it, and otherwise prints the command that shrinks it. The device must be neither mounted nor in /etc/fstab, and _DIRECTORY_ must be
+	empty, and neither below nor above that of another disk.
 
 *join*
 	Keeps the second copy on _DEVICE_, and waits until it is in sync. The mount point must be empty. By default, it reads the token from
@@ -105,8 +105,8 @@ All commands need root. If *setup*, *join* or *adopt* is interrupted while it wa
 	For *setup*, *join* and *replace*: keep DRBD's metadata on another device. It needs 2 MiB, plus 32 MiB for each TiB of data.
 
 *--address* _IP_, *--peer-address* _IP_, *--port* _PORT_
-	For *setup* and *relink*: the two ends of the replication link. Default: the addresses of the nodes in the cluster, and 7788 plus the number of the
-	DRBD device; *relink* keeps the port. The link is authenticated, but not encrypted.
+	For *setup* and *relink*: the two ends of the replication link. Default: the addresses of the nodes in the cluster, and 7788 plus the
+	number of the DRBD device; *relink* keeps the port.
 
 # GROUPS
 
@@ -132,8 +132,8 @@ settings must stay:
 |  handlers
 :  fence-peer and local-io-error, as written
 
-The file and the kernel are checked every 30 s. A node with another value shows it in *cssc status*, and is refused as the target of a
-switchover. As master it keeps serving, but removes the other node from the in-sync set.
+The file and the kernel are checked every 30 s. A node with another value is refused as the target of a switchover. As master it keeps
+serving, but removes the other node from the in-sync set.
 
 A node that lacks the kernel module, or whose files *drbdadm* rejects, tries again every 5 s. It is unhealthy and gives up its role, unless
 it already serves the disk. When you change the host name, also change it after *on* in the file of that node.
@@ -164,7 +164,6 @@ its services again.
 
 *A disk fails, or its backing storage is full*
 	A standby leaves the set, and tries its disk again at least once a minute. A master continues on the standby's disk, and hands over.
-	The last writes can still be lost if the power or the other disk fails within moments.
 
 *Both nodes lose power*
 	The former master waits 15 s for the other copy, which may be newer, and then continues alone. The former standby may have lost its
@@ -188,12 +187,11 @@ after an accepted loss of data, or when a restored node has become master. To sa
 # *cp* _DEVICE_ */backup/data.img*++
 # *systemctl start cssc-drbd@data*
 
-Mount the image to take the files that you need. To let the master overwrite the standby, remove the file that *cssc status* names, on the
-node that it names.
+Mount the image to take the files that you need. Then follow *cssc status* to let the master overwrite the standby.
 
 # A DISK THAT HAS FAILED
 
-After an I/O error, the node is unhealthy until it has attached the disk again and resynced it. If the disk is broken, use *replace*.
+After an I/O error, the node is unhealthy until it has attached the disk again and resynced it.
 
 A copy that has failed may lack writes, so it is not promoted until DRBD has compared it with the other one. If that one is lost for good,
 delete the mark:

@@ -12,8 +12,8 @@ cssc-guard.service
 
 # DESCRIPTION
 
-The agent stops the master's services before its lease ends. The guard does so if the agent cannot. It runs on every eligible node of a
-cluster of several nodes. Half a kill margin before the end of the lease, it
+The guard ends the master's services if the agent cannot. It runs on every eligible node of a cluster of several nodes. Half a kill margin
+before the end of the lease, it
 
 . keeps systemd from starting units of the master;
 . kills the units of the master's targets, those that stop with them, and those that their sockets, timers and paths have started;
@@ -63,8 +63,8 @@ another proof that this node has stopped.
 
 ## Resets
 
-After a lost lease, the machine is reset if a unit of the master still runs or is mounted. It is also reset if systemd does not answer,
-because the guard then cannot tell. The next master calculates its wait from the timeout that the driver reports.
+After a lost lease, the machine is also reset if systemd does not answer, because the guard then cannot tell. The next master calculates its
+wait from the timeout that the driver reports.
 
 The guard clears a pretimeout, such as that of hpwdt, which would panic the kernel early. So a reset leaves no crash dump. If the pretimeout
 cannot be cleared, the units have that much less time to stop.

@@ -13,9 +13,8 @@ In the listings, _[]_ marks an array. Fields marked _optional_ are omitted when 
 Levels are strings: "0", "1", ... or "last". An _instant_ is a reading of CLOCK_BOOTTIME in the current boot, in nanoseconds. A _duration_
 is in nanoseconds.
 
-Scripts should test _kind_, _why\_kind_ and _severity_ rather than texts, which may be reworded.
-*org.cssc.Agent1*(5) lists the kinds under PROBLEMS. In the status, _diagnosis_ has one
-problem for each text in _attention_.
+PROBLEMS in *org.cssc.Agent1*(5) has the values of _kind_, _why\_kind_ and _severity_, which scripts should test. In the status, _diagnosis_
+has one problem for each text in _attention_.
 
 # DOCUMENTS
 
@@ -538,7 +537,7 @@ reason                                         string, optional
 
 ## cssc events, and commands that follow an operation
 
-One event per line, with the arguments of the signal by name:
+An event has the arguments of the signal by name:
 
 ; schema: event
 ```
@@ -898,7 +897,7 @@ unit                                           string
 
 ## cssc fence list, cssc fence check
 
-A list with one entry for each device and each node that would use it (from).
+An array of the devices; *from* is the node that would use one.
 
 ; schema: fencelist
 ```

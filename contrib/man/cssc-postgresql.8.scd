@@ -24,9 +24,8 @@ cssc-postgresql, cssc-postgresql.service, cssc-postgresql-spare.service - run Po
 
 # DESCRIPTION
 
-cssc-postgresql runs the primary of one PostgreSQL database cluster on the master, and a standby on each other eligible node. It keeps the
-in-sync set _postgresql_, and needs PostgreSQL 15 or later, with the system user and superuser _postgres_.
-/usr/share/doc/cssc/docs/postgresql.md describes the set-up and the guarantees.
+cssc-postgresql runs one PostgreSQL database cluster on the eligible nodes, and keeps the in-sync set _postgresql_. It needs PostgreSQL 15
+or later, with the system user and superuser _postgres_. /usr/share/doc/cssc/docs/postgresql.md describes the set-up and the guarantees.
 
 # COMMANDS
 
@@ -34,8 +33,7 @@ All commands need root. *init*, *join* and *leave* can be repeated after an inte
 
 *init*
 	Lets the cluster run the database of this node, which must be the master. It stops and disables the server of the distribution or of the
-	script pg-cssc, and starts it again in cssc-postgresql.service. Stop and disable any other server first. It prints the token for the
-	standbys.
+	script pg-cssc, and starts it again in cssc-postgresql.service. Stop and disable any other server first.
 
 *join*
 	Runs a standby on this node, and waits until that is in sync. It changes nothing unless the primary accepts the token. A standby
@@ -113,8 +111,7 @@ Without a command, *--help* lists the commands and *--version* prints the versio
 A change takes effect when the unit restarts.
 
 *mode*
-	_synchronous_ (default): commits wait for all standbys in the set, if there are any. _strict_: no commit is acknowledged unless a
-	standby has it. _asynchronous_: commits wait for no standby.
+	_synchronous_ (default), _strict_ or _asynchronous_; _postgresql.md_ has the guarantees of each.
 
 *max_lag*
 	The lag in bytes beyond which an asynchronous standby leaves the set. Default: 16777216.
@@ -216,8 +213,8 @@ servers are in sync.
 	under remote_apply. A switchover to a standby whose replay is 5 s behind is refused, because clients would wait for that replay.
 
 *An asynchronous standby lags*
-	The standby leaves the set when its lag exceeds *max_lag*, or when it stays *standby_timeout* behind another one in the set. A failover
-	can lose more, because the lag is measured only five times a second, and a master without a quorum cannot change the set.
+	The standby also leaves the set when it stays *standby_timeout* behind another one in the set. A failover can lose more than *max_lag*,
+	because the lag is measured only five times a second, and a master without a quorum cannot change the set.
 
 *The master shuts down, or its unit is stopped*
 	No mode loses a transaction: the primary sends its whole log to the standbys in the set, however slow the link is. One that has not
@@ -248,7 +245,7 @@ servers are in sync.
 	A rewind would destroy these transactions, so the node moves its data to _DIRECTORY_.kept-_TIME_ and makes a new copy. This applies
 	to a crashed asynchronous primary, to a server that was started or promoted by hand, to one whose timeline is not in the primary's
 	history, to a primary whose node was restored or has lost /var/lib/cssc, and to every other server after
-	*cssc failover --accept-data-loss*. Take what you need from that directory, and delete it yourself.
+	*cssc failover --accept-data-loss*. Then follow _postgresql.md_.
 
 *The in-sync set is lost*
 	After *cssc voter reset*, for example, nobody knows which data are the newest, so no primary starts. *cssc failover --last-resort*
@@ -257,9 +254,8 @@ servers are in sync.
 *A standby returns*
 	The standby catches up from its replication slot, which keeps up to max_slot_wal_keep_size. So that it cannot fill the primary's
 	disk, the slot keeps the log only while a tenth of the file system is free (at least 128 MB, at most 2 GB). If the master has
-	changed while the standby was out of sync, only wal_keep_size applies. A standby that has missed more uses restore_command, however
-	slow that is. It makes a new copy when the archive lacks a file although it gives the one that the primary has archived last, or
-	when it has given nothing for half an hour.
+	changed while the standby was out of sync, only wal_keep_size applies. A standby that has missed more uses restore_command, however slow
+	that is. It makes a new copy when the archive lacks a file, or has given nothing for half an hour.
 
 *You restore a standby from a backup*
 	Stop its unit, restore the backup with standby.signal, as *pgbackrest --type=standby* does, and start the unit. The standby continues
@@ -275,8 +271,7 @@ server that is still working, because a kill would only add a recovery to the wa
 
 - If a standby in sync takes over, the primary is killed. This is a failover, so the asynchronous mode loses the lag.
 - If no standby takes over, a slow server is reported and left alone.
-- A slow shutdown has no time limit, unless you give both units a *TimeoutStopSec=*. After *hang_timeout*, the status suggests the command
-  that ends it.
+- A slow shutdown has no time limit, unless you give both units a *TimeoutStopSec=*.
 
 If the last standby leaves during a long checkpoint, PostgreSQL lets commits wait until the checkpoint ends, and the status reports an
 outage.
@@ -298,13 +293,13 @@ The age is measured against the primary that the standby knows. So it can be exc
 A standby whose replay only waits for a reader keeps the addresses, so that a long query can finish. All its readers then get older data,
 for up to max_standby_streaming_delay (30 s). hot_standby_feedback = on avoids most such waits.
 
-A stale vice can still take over while it is in sync. So it stays vice, and its addresses do not move to a third server.
+A stale vice that is in sync stays vice, so its addresses do not move to a third server.
 
 # ARCHIVING
 
 Only a primary archives, and only its own log files. So a former primary archives its remaining files as a standby, from
-_DIRECTORY_.archive. *cssc insync list* shows how many files wait. *cssc status --check* fails while the command fails, or takes more than
-30 s for one file. A switchover to such a standby is refused, unless the primary cannot archive either.
+_DIRECTORY_.archive. *cssc status --check* fails while the command fails, or takes more than 30 s for one file. A switchover to such a
+standby is refused, unless the primary cannot archive either.
 
 - A switchover gives the command up to 5 s to finish its present file, while clients are still served. The shutdown then kills a command
   that has run for 10 s.
@@ -343,18 +338,16 @@ continues by itself if the unit runs; otherwise repeat *adopt*.
 
 *Replication slots*
 	From PostgreSQL 17, a logical slot that was created with _failover_ moves with the primary. A new or returning standby has such a
-	slot only after its consumer has read from the primary. Until then a switchover is refused, because it would lose the slot. All
-	other slots are dropped when their server becomes a standby, and a stop of the primary waits only 1 s for their consumers. The
-	status and the plan of a switchover warn of these slots, and of unlogged tables.
+	slot only after its consumer has read from the primary. Until then a switchover is refused, because it would lose the slot. All other
+	slots are dropped when their server becomes a standby, and a stop of the primary waits only 1 s for their consumers.
 
 *Subscriptions*
 	A subscription in this database needs synchronous_commit = on, or it confirms rows to its publisher that a failover loses.
 	*cssc status --check* fails until you set that.
 
 *Package upgrades*
-	A server restarts when the program postgres is replaced. In a pause the restart waits, and *cssc status --check* fails. If the new
-	program would not start, the server keeps running, and the status shows why. The upgrade of an extension causes no restart; follow its
-	manual.
+	A server restarts when the program postgres is replaced. In a pause the restart waits, and *cssc status --check* fails. If the new program
+	would not start, the server keeps running. The upgrade of an extension causes no restart; follow its manual.
 
 *RPM distributions*
 	A standby needs no initdb. It gets the primary's configuration with each copy or rewind, because those files are in the data directory.
@@ -371,7 +364,6 @@ continues by itself if the unit runs; otherwise repeat *adopt*.
   lost NFS server does, or holds up a process in its exit. The status reports the outage; power that node off.
 - The status sees unlogged tables, libraries and locales only in databases to which the user postgres can connect on the local socket without
   a password.
-- Replication uses only the first of a node's addresses.
 - The in-sync set outlasts a removal of the package, and still limits which nodes become master. Run *leave* before.
 
 # EXIT STATUS

@@ -80,8 +80,7 @@ keep their own limits.
 Each eligible node checks the devices of the other nodes at its start, after a change, and hourly. A device that fails is first checked
 again after 30 s. It is still tried when it is needed, because it may have recovered.
 
-- The check finds a wrong password or address, a dead or slow BMC, and a *virsh* that sudo refuses or that answers in another language.
-  fence_ipmilan reports a wrong password as a wrong plug.
+- fence_ipmilan reports a wrong password as a wrong plug.
 - Only *cssc fence test* finds an outlet that is missing in the entries, or a device that switches another machine. Until then, such a
   method *confirms a power-off that has not happened*. If the test switches a third node off, it switches that node on again.
 - A method also counts as _miswired_ if its devices report "off" while their node runs, because they would confirm any power-off.
@@ -178,8 +177,7 @@ while the module is _optional_ in /etc/pam.d, as by default.
 
 # DIAGNOSTICS
 
-*cssc status* shows why a resource has failed, with the exit status of the agent and its reason. *journalctl -u 'cssc-\*@NAME.service'*
-has the agent's output.
+*journalctl -u 'cssc-\*@NAME.service'* has the agent's output.
 
 # EXAMPLES
 

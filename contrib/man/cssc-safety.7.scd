@@ -37,8 +37,8 @@ The guarantee: *at any moment at most one node acts as master*. Acting as master
 cssc-master.target want, and the services in them from _init_ or _promote_ until _demote_. Under the assumptions above, this needs no setup,
 and also holds while *cssc apply* changes nodes or settings.
 
-A system service that callbacks make primary counts as a unit of the master until all its _demote_ callbacks have succeeded. If the lease
-ends first, or the demote continues without one of them, the service is ended, and starts again as a standby.
+A system service that callbacks make primary counts as a unit of the master until all its _demote_ callbacks have succeeded. If they do not,
+it is ended; see *org.cssc.Agent1*(5).
 
 The guarantee rests on two rules. A master acts only during its *lease*, and whatever outlasts a lease ends by the *retirement* of that
 voter. _internals/voters.md_ under /usr/share/doc/cssc/docs has the protocol and its proof.
@@ -63,9 +63,9 @@ masters. The clocks need not show the same time.
 
 ## The profiles
 
-A master without answers repeats its request, and then runs _demote_ with the policy _fence_; if a majority answers before level 0 has begun,
-it continues unaffected. Next the agent, and then *cssc-guard*(8), sends SIGKILL to the units of the master that still run. Services that
-outlast the lease are reported, or *self_fence* reboots the node. A switchover does not wait for the lease.
+A master without answers repeats its request, and then runs _demote_ with the policy _fence_; if a majority answers before level 0 has
+begun, it continues unaffected. Next the agent, and then *cssc-guard*(8), sends SIGKILL to the units of the master that still run. A
+switchover does not wait for the lease.
 
 The times are in milliseconds since the last request that a majority has answered, with the default clock error.
 
@@ -144,8 +144,7 @@ or, for *require_stopped*, by its watchdog. With _two_node = "available"_, a vac
 
 Only a node that could be master uses a _[[fence]]_ entry, and never in a pause. Its target is one of these:
 
-- *An unreachable master of two*, with *two_node = "fence"*. Only the vice has the permission to fence, which ends when it reboots, or when
-  _window_ has passed since their last contact.
+- *An unreachable master of two*, with *two_node = "fence"*. Only the vice has the permission to fence; _two-nodes.md_ says when that ends.
 - *The other node of two*, if it becomes unreachable during a handover. The last master of the two waits until that node can no longer do
   the same, at most twice _window_, unless a device reports that it is off already.
 - *A master that cannot stop*, 10 s after a stop has timed out, unless it serves again.
@@ -154,9 +153,9 @@ Only a node that could be master uses a _[[fence]]_ entry, and never in a pause.
 A stop has timed out when a unit has survived its stop time, or when a resource still cannot stop after 90 s. A master that still has its
 lease asks for the power-off only if another node would serve better, because clients would otherwise gain nothing.
 
-With _power_on_, the fenced node is switched on again. A canceled or unconfirmed power-off may still arrive, so a node that becomes
-unreachable within a minute of such an attempt is switched on too. If the last attempt found the machine already off, only a BMC or a power
-strip of a physical machine switches it on. A hypervisor, or a fence agent that cssc does not know, might resume a suspended master.
+A canceled or unconfirmed power-off may still arrive, so _power_on_ also applies to a node that becomes unreachable within a minute of such
+an attempt. If the last attempt found the machine already off, only a BMC or a power strip of a physical machine switches it on. A
+hypervisor, or a fence agent that cssc does not know, might resume a suspended master.
 
 ## Waiting for the last master
 
@@ -170,8 +169,8 @@ start the master's units. The setting takes effect without a restart, when the r
 
 ## The operator's confirmation
 
-*cssc failover --fenced*, *--last-resort* and *cssc voter reset* confirm that voters are off and stay off until they can reach the cluster,
-or have been reinstalled. cssc cannot verify that, and *a wrong confirmation can produce two masters*.
+What you confirm with *cssc failover --fenced*, *--last-resort* or *cssc voter reset* cannot be verified, and *a wrong confirmation can
+produce two masters*.
 
 Do not let a script power-cycle the peer and then confirm that it is off. Behind a cut link, each node does so in turn, and both end as
 masters or both off. Add a witness, or set *two_node* to _fence_ or _available_.
@@ -181,8 +180,7 @@ masters or both off. Add a witness, or set *two_node* to _fence_ or _available_.
 ## A node that returns
 
 After a boot, a node asks the listed nodes whether it was retired or removed, before it votes or stands. An unreachable node delays that by
-2 s, or one lease if that is longer. A sole voter waits 35 s, or three leases. A node that rejects this one prolongs the wait, which *cssc
-explain* shows.
+2 s, or one lease if that is longer. A sole voter waits 35 s, or three leases. A node that rejects this one prolongs the wait.
 
 It also asks the last 64 removed nodes, since an operator may have taken over on one of them. It waits 2 s for those, and steps down if an
 answer arrives within 35 s, unless its agent has restarted.
@@ -276,7 +274,7 @@ node that boots alone, and to a master that has stepped down. Clients have no ot
 
 A node whose network is unreliable may miss the master's answer, so it waits 35 s instead. Its network counts as unreliable in these cases:
 
-- Its network check loses more than a third of the packets, or a ping check does not pass.
+- Its network check loses more than a third of the packets or did so up to 15 s ago, or a ping check does not pass.
 - Its probes have missed the running master five times in a row. Both nodes test the probe once a minute, and report wrong results as
   _probe-unsure_.
 - The network answers in place of any machine, or the answer comes from a third machine that the master has found too. That machine still
@@ -318,10 +316,9 @@ a watchdog.
 *A clock whose rate is wrong* by more than _clock_error_permille_. Time services are harmless, unlike a broken clock source or one that a
 hypervisor scales wrongly. _Do:_ *cssc doctor* compares the rates.
 
-*A service that does not stop.* A process that waits in the kernel for a disk survives SIGKILL, and may later finish its write.
-By default, another node takes over once that node has been unreachable for a lease, and keeps the role when contact returns. A node that
-shuts down keeps its lease only for _shutdown.emergency_ plus _restart_grace_. No node waits for units of the vice.
-_Do:_ set require_stopped = true, or let the storage check the term.
+*A service that does not stop.* A process that waits in the kernel for a disk survives SIGKILL, and may later finish its write. *A STOP THAT
+FAILS* in *cssc-units*(7) says when another node takes over all the same. _Do:_ set require_stopped = true, or let the storage check the
+term.
 
 *A mount.* Killing processes does not undo a mount, a volume group or an export. Without *require_stopped*, the next master may mount a
 shared disk while an unreachable node still has it, which destroys ext4 or XFS; _self_fence_ may come too late. _Do:_ leave that setting on.
@@ -336,9 +333,8 @@ or a _[[resource]]_ for anything that outlasts its processes. *cssc* trusts a re
 *A late write.* The old master's last write may still be in a switch, a queue or the storage, even after a power-off. _Do:_ let the storage
 check the term, or revoke the old node's access in _promote_.
 
-*False evidence.* A fence device may report a power-off that has not happened, or be wired to another machine. A virtual watchdog pauses
-with its machine, and softdog stops with its kernel. A hypervisor calls a suspended machine off. _Do:_ run *cssc fence test* and
-*cssc doctor*; fence virtual machines through their hypervisor; discard the saved state of a former master.
+*False evidence.* A fence device may report a power-off that has not happened, or be wired to another machine. A virtual watchdog or softdog
+may not reset its machine, and a hypervisor calls a suspended machine off. _Do:_ follow _fencing.md_.
 
 *A power-off of a healthy node.* A power-off cannot be recalled, so it may arrive after the node has recovered, even in a pause. With
 _power_on = false_ that node stays off, and the other one may need an operator. Of two nodes, the vice also powers off a healthy master if
@@ -364,8 +360,8 @@ the role into its targets or its slice, see *cssc-units*(7).
 promises and data. It discards its vote, and so leaves the in-sync sets, when it reaches a node that remembers a later save. Until then it
 can become master with its old data, even beside another master. It then reports the loss when such a node returns. A witness remembers
 nothing, and nodes that are not master exchange this information only in elections. Nobody notices a snapshot from the last two leases
-before the last such exchange (four if the other node has booted too), a backup that was taken with cssc 0.5 or earlier, a restore of all
-nodes, or one of a service's data alone. _Do:_ follow "Restore a node" in _operations.md_.
+before the last such exchange (four if the other node has booted too), a restore of all nodes, or one of a service's data alone. _Do:_
+follow "Restore a node" in _operations.md_.
 
 *A clone beside its original.* A machine with the same name, key, state file and machine ID can give a second promise, or release the term
 of its original. Either can produce two masters. A node that can reach both reports _peer-rejected_. _Do:_ test backups on a separate
@@ -376,8 +372,7 @@ Give a clone its own name and *machine-id*(5) before its first start; see *cssc-
 first node that reaches no other founds a second cluster. So can different node tables that reach new machines at the same time.
 _Do:_ let *cssc join* start the agent of a new or replaced machine, or copy one file to all.
 
-*An attacker with the key.* A host that has the key and reaches the port can forge votes, and run commands as root on every node. So can root
-on any node, eligible or not, and with *insecure = true* every host.
+*An attacker with the key*, or with root on a node, controls the cluster; see _SECURITY.md_.
 
 *A stranger at the address of a node.* A node with other keys states its record without authentication. So a host at a listed or removed
 address can keep booted nodes without a master, even after it is gone. It can end a mastership only if the master's agent has never been in
@@ -411,7 +406,7 @@ start those, or make sure that they are off and run *cssc failover --fenced*.
 ## No evidence for a retirement
 
 - With *require_stopped*, the last master is unreachable and has neither a working fence device nor a watchdog. That includes a master that
-  stays off after a shutdown of all nodes, and a master that was removed or reinstalled first.
+  stays off after a shutdown of all nodes.
 - With *two_node = "fence"*, no device confirms in time, or the lost node may have served alone: the other one has booted, or has not
   received the permission to fence.
 - The master of a pause is lost or reinstalled.
@@ -438,7 +433,7 @@ fails or hangs for ten seconds, and _disk-slow_ after three slow ones in a row.
 
 	$ *cssc failover --fenced n2,n3*
 
-n1 becomes master. New machines with these names and an empty /var/lib/cssc get their votes when they join.
+n1 becomes master; _troubleshooting.md_ has the next steps.
 
 # SEE ALSO
 

@@ -50,8 +50,7 @@ The master and the vice of such a group run only its _[[service]]_ entries and t
 targets is masked, because another node could have enabled that unit for another group. The unit gets the drop-in _zz-cssc-unlisted.conf_, whose
 condition never holds.
 
-Nothing orders the levels of two groups, except that a node stops its groups before the level 0 of its own _disqualify_ ends. A unit must
-not depend on a unit of another group.
+Nothing orders the levels of two groups, except that a node stops its groups before the level 0 of its own _disqualify_ ends.
 
 # ORDER
 
@@ -76,8 +75,6 @@ shutdown runs both where they apply, and then _shut_.
 A node is _joining_ until it knows a master, _initializing_ during init, and then _up_. A node that is up but knows no master is _headless_.
 Its services keep running, but nothing new starts.
 
-The vice has no lease, so there may briefly be two vices after a network cut.
-
 ## The stages of a level
 
 . The agent waits for required components, for programs that catch up, and, in init, for the gate.
@@ -92,8 +89,8 @@ The vice has no lease, so there may briefly be two vices after a network cut.
 *The gate* lets a node enter the next init level only when the master has reached the current one, because the node's services may need the
 master's. The vice skips the gate at levels that only its role uses, unless *gate_vice* is set.
 
-A level waits up to *registration_timeout* for a *required* component, so that a slow program is not passed over. Shut waits at most 10 s. A
-forced shutdown and a demote after a lost lease have no time to spare, and do not wait.
+A level waits for a *required* component, so that a slow program is not passed over. Shut waits at most 10 s. A forced shutdown and a demote
+after a lost lease have no time to spare, and do not wait.
 
 ## Precedence
 
@@ -112,7 +109,7 @@ level's configuration, the registration, the sequence's configuration. A unit th
 A node with a held demote, disqualify or qualify gets no role, because its last change is incomplete. An abort has these effects:
 
 promote
-	The node demotes. It gets no role for a while, so that another node can try; see *cssc-agent*(8).
+	The node demotes and backs off; see *cssc-agent*(8).
 
 a planned demote
 	The node promotes again, and the operation fails.
@@ -123,7 +120,7 @@ qualify, disqualify
 init
 	The node stays _initializing_ until *cssc sequence retry init* or a new role.
 
-shut, or a demote whose role is already gone
+shut, or a demote that no operation requested
 	The run continues, because it cannot be undone.
 
 ## A start that fails
@@ -171,9 +168,8 @@ StartLimitBurst= does not apply to the agent's starts.
 
 # SLOW STARTS AND STOPS
 
-Without a *timeout* in *cssc.toml*(5), the agent waits for a unit as long as systemd does. It ends a stop only where systemd would not:
-it kills the processes that *KillMode=* has left behind after one more *TimeoutStopSec=*, and gives up on a unit that has survived SIGKILL
-for 10 s, or on a resource whose stop still fails after 90 s.
+*TIME TO START AND STOP* in *cssc-recovery*(7) has the main rules. The agent also kills the processes that *KillMode=* has left behind after
+one more *TimeoutStopSec=*, and gives up on a unit that has survived SIGKILL for 10 s, or on a resource whose stop still fails after 90 s.
 
 A service can extend a *timeout* with EXTEND_TIMEOUT_USEC=, see *sd_notify*(3). For each service that may send notifications, the agent goes
 by its *TimeoutStartSec=* or *TimeoutStopSec=*:
@@ -386,22 +382,20 @@ with the role, and is stopped on a node without the role.
 *cssc verify* reports a service of a role that uses such a command, in its unit or its start script, or requires Docker, unless it names
 such a slice or has its name. A change of the configuration that adds such a command to a role is refused, unless the role has a slice that
 no other service uses, or *--force* is given. The status fails if the slice of an active service has no process for 15 s.
-*After=docker.service* counts with *RemainAfterExit=yes*. A container that the Docker daemon restarts by itself needs the restart
-policy _no_.
+*After=docker.service* counts with *RemainAfterExit=yes*. See _containers.md_.
 
 # LOAD BALANCING
 
-cssc-ipvs.service runs *keepalived --check*, which keeps the kernel's IPVS table for the _virtual_server_ blocks of keepalived.conf, and
-ignores its VRRP instances. *cssc migrate keepalived* adds it as a service of all nodes. It stops keepalived.service when it starts, and
-keepalived.service cannot start while it runs.
+cssc-ipvs.service runs *keepalived --check*; see _from-keepalived.md_. *cssc migrate keepalived* adds it as a service of all nodes. It stops
+keepalived.service when it starts, and keepalived.service cannot start while it runs.
 
 # DEPENDENCIES
 
 Give a service that registers callbacks *After=dbus.service*, or the bus may stop at a shutdown before the service is called. Do not use
 BindsTo=, Requires= or PartOf= on cssc-agent.service: a restart of the agent would restart the unit.
 
-Do not let anything else start a unit of a level, such as a socket, a timer, udev or another unit. *cssc verify* finds those, and names the
-command that removes each. A mount unit is also started by each unit that needs a path on it, as by RequiresMountsFor= or WorkingDirectory=.
+Do not let anything else start a unit of a level, such as a socket, a timer, udev or another unit. *cssc verify* finds those. A mount unit
+is also started by each unit that needs a path on it, as by RequiresMountsFor= or WorkingDirectory=.
 
 To stop the units of a level, pause the cluster, and stop the units and not the level's target. A target that is
 stopped from outside is shown as a lost level; *cssc sync* starts it again. *systemctl isolate multi-user.target* stops all

@@ -13,12 +13,10 @@ cssc-witness, cssc-witness.service - a tiebreaker for clusters of which this mac
 
 # DESCRIPTION
 
-A witness gives two nodes a third vote, like Corosync's quorum device. It needs neither root nor systemd, and votes for any number of
-clusters on one TCP port. It opens no connection.
+A witness gives two nodes a third vote; _witness.md_ has the set-up. It votes for any number of clusters on one TCP port. It opens no
+connection.
 
-It votes in every group of a cluster, so a group can be added only while it answers.
-
-Do not run it on a node, or on the host of one. It needs a disk that keeps what it has synced.
+It votes in every group of a cluster.
 
 # COMMANDS
 
@@ -30,8 +28,8 @@ Do not run it on a node, or on the host of one. It needs a disk that keeps what 
 	key and keeps the vote.
 
 *list*
-	Shows the name and the ID of each cluster, the last master with its term, and when a node was last connected, to within a minute.
-	Clusters may have the same name. Each group has a further line, _CLUSTER_/_GROUP_.
+	Shows the clusters, which may have the same name. The time of the last connection is exact to within a minute. Each group has a further
+	line, _CLUSTER_/_GROUP_.
 
 *remove*
 	Deletes the token and the votes of the cluster with that name or ID. First run *cssc witness remove* on a node.
@@ -85,12 +83,10 @@ the old key could pose as the witness. *cssc witness replace* and *cssc witness 
 
 # BACKUPS
 
-Back up nothing: *cssc witness token* prints the token again, and the master gives a new vote. The witness discards a restored vote if its
-file is a copy, or if a node has seen a later save.
-
-It can miss the rollback of a snapshot. A node that has not seen a later save can then be elected without the changes since the snapshot. It
-is a second master if the first one is cut off and has a long lease, as in a pause, or if that node was removed meanwhile. So after a
-rollback, delete the files _DIR_/\*/vote\* before the witness starts.
+Back up nothing: *cssc witness token* prints the token again, and the master gives a new vote. The witness discards a restored vote, but can
+miss the rollback of a snapshot. A node that has not seen a later save can then be elected without the changes since the snapshot. It is a
+second master if the first one is cut off and has a long lease, as in a pause, or if that node was removed meanwhile. So after a rollback,
+delete the files _DIR_/\*/vote\* before the witness starts.
 
 # FILES
 
@@ -121,8 +117,7 @@ No variable is read.
 
 # DIAGNOSTICS
 
-*cssc status* on a node says what is wrong with the witness. The log names each node that connects or disconnects, each failed save, and each
-discarded vote. It has at most one line in 10 s about rejected connections.
+*cssc status* on a node says what is wrong with the witness. The log has at most one line in 10 s about rejected connections.
 
 # EXAMPLES
 

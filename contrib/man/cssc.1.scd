@@ -87,7 +87,7 @@ These commands need root and no running agent. *init* and *join* can be repeated
 		Set *two_node* in *cssc.toml*(5) to _hold_ or _available_. _fence_ needs devices, so set it later with *cssc apply*.
 
 	*--port* _PORT_
-		The port of every _ADDRESS_ without one. It must be open between all nodes, for TCP and UDP.
+		The port of every _ADDRESS_ without one.
 
 *cssc join* _ADDRESS_
 	Add this machine to the cluster of the node at _ADDRESS_: install the key and the configuration, enable and start the agent, and wait until
@@ -167,8 +167,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	the unit must last a second. Otherwise it exits with 6, and the service stays configured.
 
 	*--role* _ROLE_, *--level* _LEVEL_, *--data* _KIND_
-		Set these keys. Separate several roles by commas. Without *data*, a service of the master that has written local files is refused. With
-		cssc-resource@_NAME_ as _UNIT_ and *--data* alone, the command sets the key of that _[[resource]]_.
+		Set these keys. Separate several roles by commas. _local-data.md_ says when a service needs *data*. With cssc-resource@_NAME_ as _UNIT_
+		and *--data* alone, the command sets the key of that _[[resource]]_.
 
 	*--check* _URL_
 		Add or change the _[[check]]_ that is named after the unit: http://..., https://... or tcp://_HOST_:_PORT_. Name localhost, because
@@ -178,12 +178,11 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Set *start_period* in all checks of the unit.
 
 *cssc service remove* _UNIT_
-	Remove the entries and checks of the unit, and stop it. The plan names the nodes on which it is enabled, and so starts at the next boot.
+	Remove the entries and checks of the unit, and stop it. Where it is enabled, it starts at the next boot.
 
 *cssc service restart* _UNIT_
 	Restart the unit where it runs, and wait until its checks pass. Several nodes take turns, the master last, and the first failure ends the
-	command. The restart may disturb other services, so their failures cause no failover until 15 s after it. A primary first gets its
-	*demote* callbacks, as it does before *stop* and *remove*. A warning names unreachable nodes.
+	command. The restart may disturb other services, so their failures cause no failover until 15 s after it.
 
 	*--node* _NODE_
 		Restart it only there.
@@ -203,7 +202,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Remove addresses. Their connections end.
 
 *cssc group add* _NAME_
-	Add a _[[group]]_, and wait for its master. Every node must answer.
+	Add a _[[group]]_, and wait for its master.
 
 	*--prefer* _NODE_, *--failback* _TIME_
 		Set these keys.
@@ -281,8 +280,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	a file with several nodes creates the cluster, and restarts the agent.
 
 	The command waits until every reachable node has loaded the file and started what it adds, and with a master also for the votes. It prints
-	the nodes on which the change is active, and "_NODE_: _STATE_: _DETAILS_" for each other one; repeat it to see them again. A node that is
-	away installs the file when it returns.
+	the nodes on which the change is active, and "_NODE_: _STATE_: _DETAILS_" for each other one; repeat it to see them again.
 
 	After exit status 5, *cssc config history* shows whether the change was accepted. The command is refused:
 
@@ -307,12 +305,11 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Return when a majority has saved the text.
 
 *cssc config show* [_GENERATION_]
-	Print the agreed cssc.toml, or an earlier one, without _[local]_ and conf.d. Before a text is agreed, print the loaded one. A warning says
-	if the cluster has not confirmed the text, or if it is not active on this node. The *cssc config* commands need the same authorization as
-	*cssc apply*.
+	Print the agreed cssc.toml, or an earlier one, without _[local]_ and conf.d. Before a text is agreed, print the loaded one. The
+	*cssc config* commands need the same authorization as *cssc apply*.
 
 *cssc config history*
-	List the generations that the cluster keeps, the newest first, with time, requester, reason and changes.
+	List the generations that the cluster keeps, the newest first.
 
 *cssc config rollback* [_GENERATION_]
 	Apply _GENERATION_ again, by default the previous one, as *cssc apply* does. It becomes a new generation, so a second rollback undoes the
@@ -325,11 +322,10 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Name each file /etc/cssc/compat\*.toml of this node that still has an effect; see _upgrade.md_. This changes nothing, and needs no agent.
 
 *cssc verify* [_FILE_|_DIR_]
-	Check the configuration as the agent would load it, and its resources and fence devices against the metadata of their agents
-	on this node. Warn of each program, user, interface and other name that this node lacks, and of a file too large for *cssc apply*.
-	Without an argument, check /etc/cssc, and also that the keyring is readable, that the time limits of a shutdown
-	nest, and that the units of the levels can be started and stopped in order and only with their role. Also warn if the check
-	of a unit asks another machine.
+	Check the configuration as the agent would load it, and its resources and fence devices against the metadata of their agents on this node.
+	Warn of the *NAMES* of *cssc.toml*(5) that this node lacks, and of a file too large for *cssc apply*. Without an argument, check
+	/etc/cssc, and also that the keyring is readable, that the time limits of a shutdown nest, and that the units of the levels can be started
+	and stopped in order and only with their role. Also warn if the check of a unit asks another machine.
 
 *cssc import pacemaker* [_FILE_]
 	Translate a CIB in XML, as *pcs cluster cib* prints it, with the same report as *cssc import keepalived*; see _from-pacemaker.md_. The
@@ -366,15 +362,14 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 # INSPECTION COMMANDS
 
 *cssc status* [_NODE_]
-	Show the cluster and its problems, with suggested commands. The _guarantee_ says how many masters the cluster can have now, and what a
-	takeover needs. With _NODE_, show that node as its own agent reports it; if that does not answer, show what this node knows, and exit with
-	3.
+	Show the cluster and its problems, with suggested commands. With _NODE_, show that node as its own agent reports it; if that does not
+	answer, show what this node knows, and exit with 3.
 
-	The master is _ready_ while its services run and none of its checks fails, and _not serving_ otherwise. It _may be unreachable_ if
-	only a ping or a network check fails. An unreachable node is shown as _silent_. A node that was never seen is _unknown_.
+	The master is _ready_ while its services run and none of its checks fails, and _not serving_ otherwise. It _may be unreachable_ if only a
+	ping or a network check fails. A node that was never seen is _unknown_.
 
 	A unit, address or resource is _starting_, _running_, _stopping_, _stopped_ or _failed_, which includes a failing check. The command asks
-	up to eight other nodes, and waits a second for them. A terminal only counts the checks that pass or are untested.
+	up to eight other nodes, and waits a second for them.
 
 	*--check*
 		Exit with status 6 if the master is not ready, as in a switchover, or if something needs attention: a pause, a held run, a unit or level
@@ -394,19 +389,17 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	keys.
 
 	Without a terminal of known size, or with _TERM=dumb_, it prints each new or changed fact of the plain status with a timestamp, and
-	prefixes facts that no longer hold with "gone". With *--json* it prints the whole status, one document per line.
+	prefixes facts that no longer hold with "gone". With *--json* it prints the whole status each time.
 
 *cssc explain* [_NODE_ | _UNIT_]
-	Explain what the node is waiting for, why it has its role, why there is no master, and which run failed last. Run the suggested commands on
-	that node. For each fault, name the rule of *cssc-recovery*(7) that decides, the end of its wait, and the command that ends it. The rules
-	behind each node's last failover and restart stay in the output until its agent restarts. For a unit, show its levels, its last result, and what keeps it from starting on this node.
+	Explain the state of the node. Run the suggested commands on that node. For each fault, name the rule of *cssc-recovery*(7) that decides.
+	The rules behind each node's last failover and restart stay in the output until its agent restarts. For a unit, show what keeps it from
+	starting on this node.
 
 *cssc log*
-	Show what has happened in the cluster, the oldest first: changes of master, lost nodes, failures, outages and their length, and who
-	changed what. The command joins the logs of the nodes that answer, each with up to 512 KiB and its own clock, and needs no majority. A
-	power cut can lose a node's entries of the last half minute. A unit or check that keeps failing gets at most 20 entries an hour.
-
-	A warning names each node whose entries are missing, also after its replacement or removal.
+	Show what has happened in the cluster, the oldest first. The command joins the logs of the nodes that answer, each with up to 512 KiB and
+	its own clock, and needs no majority. A power cut can lose a node's entries of the last half minute. A unit or check that keeps failing
+	gets at most 20 entries an hour.
 
 	*-n*, *--limit* _COUNT_
 		Show the newest _COUNT_ entries; 0 shows all. Default: 40.
@@ -421,15 +414,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 *cssc doctor*
 	Check the node, the cluster and the operating system, and show how to fix problems. The verdicts are *FAIL*, broken or unsafe; *WARN*, a
 	risk; *SKIP*, not checked; and *PASS*. A terminal shows some passes as *NOTE*; they do not fail *--strict*. The command changes nothing.
-	Run it on every node, as root. The checks are:
-
-	- *agent*, *boot*, *versions*: the agent answers, needs no attention, and starts at boot; missed callbacks; the versions on all nodes
-	- *configuration*, *drift*, *keys*: the files are valid and the same on all nodes; this node has what they name; ignored keys of _[compat]_
-	- *nodes*, *voters*, *quorum*, *fitness*: unreachable and unhealthy nodes, and the effect of losing each node now
-	- *clock*: the system clocks, and the rates of the lease clocks
-	- *logind*, *limits*, *units*, *resources*: as in *cssc verify*; unprotected shared disks
-	- *guard*, *watchdog*: the guard runs; guard, agent and PID 1 are monitored; the hardware watchdog is usable and real
-	- *bus*, *state*, *journal*, *network*: bus policy and polkit, free space, a persistent journal, and the MTU and carrier of each network
+	Run it on every node, as root. The checks are *agent*, *boot*, *versions*, *configuration*, *drift*, *keys*, *nodes*, *voters*, *quorum*,
+	*fitness*, *clock*, *logind*, *limits*, *units*, *resources*, *guard*, *watchdog*, *bus*, *state*, *journal* and *network*.
 
 	*--strict*
 		Also exit with status 6 for a warning.
@@ -438,8 +424,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		On a terminal, also show the checks that passed.
 
 *cssc report* [_FILE_]
-	Write a support bundle that only its owner can read, with the status, the configuration, the units, cssc's journal and the agent's state.
-	Its _manifest.json_ says which parts are missing or incomplete, and why. The complete bundle needs root and a running agent.
+	Write a support bundle that only its owner can read, with a _manifest.json_ that lists its parts and says which are incomplete. The
+	complete bundle needs root and a running agent.
 
 	_FILE_ defaults to cssc-report-_NODE_-_TIME_.tar.gz, in the current or the given directory, and is never overwritten. Before compression, a
 	part has at most 8 MiB and the bundle 64 MiB; a journal keeps its newest entries.
@@ -465,7 +451,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 *cssc switchover* [_SERVICE_]
 	Hand over the master role to the vice, or else to the first node that can take over. It succeeds when the services of the new master run,
 	their checks pass, and another node reaches their ports. It fails if a component fails in demote (the master then keeps its role), if
-	another node or none becomes master, or after the time limits of promote. A service or an address selects its group.
+	another node or none becomes master, or after the time limits of promote. _SERVICE_ selects a group.
 
 	Without *--force*, the command is refused if the successor lacks or has masked a unit of the master, is less healthy, or does not answer
 	within 5 s. It is also refused if that node has failed its last promote, until you run *cssc sequence retry promote* there.
@@ -474,16 +460,16 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Hand over to this node. It must be eligible, unlocked, alive and up. One whose configuration differs needs *--force*.
 
 *cssc drill*
-	Switch over and back, while a client on this node sends 20 requests a second to each open TCP port of the addresses. Print the failures,
-	and the longest time without an answer. The client leaves out ports that other nodes do not reach, all beyond 16, and 22 and 3306, whose
-	servers would lock it out. In a cluster with addresses, all live nodes must allow _apply_ in *remote_operations*.
+	Switch over and back, while a client on this node sends 20 requests a second to each open TCP port of the addresses. The client leaves out
+	ports that other nodes do not reach, all beyond 16, and 22 and 3306, whose servers would lock it out. In a cluster with addresses, all
+	live nodes must allow _apply_ in *remote_operations*.
 
 	The drill passes if each master's services, checks and ports work, the ports also from another node, and if a cluster that could fail over
 	still can. It always tries to end on the first master, also after a signal. After a failure, the exit status is 1 if that node serves
 	again, and otherwise 6. After SIGKILL, run *cssc switchover* to return.
 
-	The ports must answer for 2 s on each master. The plan warns if no other node can connect. The drill fails if the standby does not serve
-	within 15 s of its start, if a route or a hook fails there, or if a hook runs for a minute.
+	The ports must answer for 2 s on each master. The drill fails if the standby does not serve within 15 s of its start, if a route or a hook
+	fails there, or if a hook runs for a minute.
 
 	*--to* _NODE_
 		Try this node in place of the vice.
@@ -492,9 +478,8 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Request this URL in place of the ports, as for *cssc migrate*. Can be repeated.
 
 *cssc lock* [_NODE_]
-	Put one node on standby for maintenance: it holds no role, even after a reboot. It still votes, and services without a role keep running. A
-	master or vice first hands over. If no other node can take over, the master needs *--force*. If a service of the new master fails, the exit
-	status is 6, and the node stays locked.
+	Put one node on standby for maintenance: it holds no role, even after a reboot. It still votes, and services without a role keep running.
+	A master or vice first hands over. If a service of the new master fails, the exit status is 6, and the node stays locked.
 
 *cssc unlock* [_NODE_]
 	Let the node hold a role again, after a lock or a failed promote.
@@ -576,7 +561,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	discard the saved state of a former master.
 
 *cssc fence history*
-	Show the attempts of all nodes to switch a node off or on, newest first, with each run of an agent. A node keeps its last 200.
+	Show the attempts of all nodes to switch a node off or on, newest first. A node keeps its last 200.
 
 	*-n*, *--limit* _ATTEMPTS_
 		Show at most this many attempts. Default: 20; 0 shows all.
@@ -585,8 +570,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Run an _[[alert]]_ of this node's files, applied or not, with CSSC_EVENT=test, and wait for its result. This needs root and the agent.
 
 *cssc insync list* [_COMPONENT_ ...]
-	List the in-sync sets, and the lag and state that the services report, as far as this node knows. See *IN-SYNC SETS* in
-	*org.cssc.Agent1*(5).
+	List the in-sync sets as far as this node knows. See *IN-SYNC SETS* in *org.cssc.Agent1*(5).
 
 *cssc insync get* _COMPONENT_
 	Print the nodes in sync as the master confirms them, or nothing if there is no set.
@@ -595,7 +579,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	For the service on the master: add nodes that have caught up, and print the set. _TERM_ defaults to _$CSSC\_TERM_.
 
 *cssc insync remove* _COMPONENT_ [_NODE_ ...] [*--term* _TERM_]
-	Likewise remove nodes. Only after a success may the service acknowledge writes without them.
+	Likewise remove nodes, by the rules of _replication.md_.
 
 *cssc insync report* _COMPONENT_ [*--lag* _BYTES_] [*--state* _TEXT_] [*--obstacle* _TEXT_] [*--current-for* _TIME_] [*--excluded*]
 	Report on this node's copy, as _ReportReplicas_ and _ReportStandby_ do. With *--current-for*, it may serve readers for that _TIME_. With
@@ -681,8 +665,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	Make one cluster of listed nodes that form several. This node's cluster keeps its master, services and configuration. Each other node
 	stops its services and joins it. Their data are not merged. With *--group*, it merges only that group, as its status advises.
 
-	*cssc status* names the node on which to run it. Elsewhere it needs *--force*. The command is refused in a pause. Clusters with
-	different keys need *cssc join*.
+	Unless *cssc status* names this node, it needs *--force*. The command is refused in a pause.
 
 *cssc voter reset*
 	Form a new cluster, or one that has lost all saved votes, without the unreachable nodes. You confirm that these are off and will stay off;
@@ -701,13 +684,11 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	List the systemd units of the levels on this node, with their last result.
 
 *cssc registrations* [_COMPONENT_ ...]
-	List the callbacks that services registered on this node. INVOKED is the age of an invocation
-	that has not been answered yet. A warning on standard error names each callback that has missed its level or cannot be reached, in
-	any group, with the reason. It does not change the exit status.
+	List the callbacks that services registered on this node. INVOKED is the age of an invocation that has not been answered yet. Callbacks of
+	any group that have missed their level or cannot be reached give a warning, which does not change the exit status.
 
 *cssc operations* [_OPERATION_ ...]
-	List running and recent operations: those of this node, and those that were requested
-	here for other nodes. The latter have numbers above 1000000.
+	List running and recent operations: those of this node, and those that were requested here for other nodes.
 
 *cssc events*
 	List past events from the history of runs, one per line.
@@ -720,8 +701,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Start with the events of the last _RUNS_ runs. Default: 10; 0 omits past events.
 
 *cssc history* [_NODE_] [_RUN_]
-	List the runs of sequences and the attempts to fence, newest first. With _RUN_, a number from the first column, show that run with its
-	levels, participants, times and waits.
+	List the runs of sequences and the attempts to fence, newest first. With _RUN_, a number from the first column, show that run in detail.
 
 	*--all*
 		List the runs of every node that answers, merged by time.
@@ -792,12 +772,11 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	another unit, use *--primary*.
 
 	*--primary* _LEVEL_
-		Run the command to promote at this level when the node becomes master, or already is, and to demote at the mirror level when it ceases
-		to be. It needs *--unit*, and takes no other level.
+		Run the command to promote and to demote, see *PRIMARIES* in *org.cssc.Agent1*(5). It needs *--unit*, and takes no other level.
 
 	*--unit* _UNIT_
-		The service that serves, see *PRIMARIES* in *org.cssc.Agent1*(5). It must start as a standby, and the master promotes it after each
-		start. A demote that fails while the unit is not running counts as done.
+		The service that serves. It must start as a standby, and the master promotes it after each start. A demote that fails while the unit is
+		not running counts as done.
 
 	*--component* _NAME_
 		Register under this name. With *--primary*, the default is the name of the unit without _.service_.
@@ -809,8 +788,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 		Run the command for these *NOTIFICATIONS* of *org.cssc.Agent1*(5). *--reconnect* can be repeated.
 
 	*--catch-up*
-		After a late start or a restart, run the command for the levels that the node has passed. *CATCH-UP* in *org.cssc.Agent1*(5) has the
-		rules, also for the default and for *--catch-up*=false.
+		Run the command for the levels that the node has passed; see *CATCH-UP* in *org.cssc.Agent1*(5), also for *--catch-up*=false.
 
 	*--cookie* _NUMBER_
 		A number for the command.
@@ -857,8 +835,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 
 *cssc simulate* [*--role* _ROLE_] [*--level* _LEVEL_] [*--force*] *--* _COMMAND_ [_ARGUMENT_ ...]
 	Test the callbacks of a program without root, systemd or a cluster. _COMMAND_ runs like a service with the default settings, on a private
-	bus of *dbus-daemon*(1). The simulated node n1 joins as a spare, becomes vice, becomes master, and shuts down. The text of the output is
-	not stable.
+	bus of *dbus-daemon*(1). See _levels.md_. The text of the output is not stable.
 
 	The exit status is 1 if a call fails, exceeds its time limit or is never made, or if the program registers nothing, exits early or
 	ignores SIGTERM. *--timeout* replaces the default limit of 90 seconds for each call, the start and the stop. The program has started
@@ -912,8 +889,7 @@ After Ctrl-C or a lost ssh session, the command undoes the move before step 3, a
 the exit status is 6.
 
 keepalived must be the main process of one unit, whose file is not linked. If that unit is not named keepalived.service, it must be running
-on every eligible node, and cannot have a virtual_server. For any other set-up, the command prints the steps of a move by hand. A node that
-is off cannot supply its keepalived.conf, so give *cssc import* a copy of each node's file.
+on every eligible node, and cannot have a virtual_server. For any other set-up, the command prints the steps of a move by hand.
 
 If the move adds *one_node* to a check, add the key to your own copy of the file too. With such a check, a replica takes the address from a
 lost master before the database has promoted it.
@@ -936,18 +912,18 @@ to step 3.
 
 ## Scripts of keepalived
 
-Imported scripts get _keepalived = true_, so that they run as the same user, without a sandbox, and need no edit; see *cssc-check*(8). A
-program that changes nothing, such as *curl* or *killall -0*, becomes an ordinary check.
+Imported scripts get _keepalived = true_, so that they run as the same user and without a sandbox; see *cssc-check*(8). A program that
+changes nothing, such as *curl* or *killall -0*, becomes an ordinary check.
 
 - A service that a script has started before the move keeps running on every node.
 - A script that stops keepalived, by its unit, its name or its PID file, stops a dummy process. That includes the notify_down of a real
-  server. The node gives up the addresses, runs its hooks for _stop_, and suspends its check scripts.
+  server. *cssc-check*(8) has the effects.
 - After a restart of the dummy process, the node gives up the addresses until each script has had the time for a run, which is 3 to 25 s.
   Removing the package acts like a restart, but does not end an earlier stop.
 
 ## Virtual servers of keepalived
 
-cssc-ipvs.service, see *cssc-units*(7), has no VRRP instances, so lvs_sync_daemon must not name one; the report has the line to write.
+cssc-ipvs.service, see *cssc-units*(7), has no VRRP instances, so lvs_sync_daemon must not name one.
 
 The move and the drill require that the master's IPVS table has a real server for each TCP port that had one before. On directors that have
 the address on lo, the commands only test that the master has the ports open, and *--check* reaches the node that runs the command.
@@ -1008,12 +984,12 @@ An operation continues if *cssc* or the local node goes down, but a restarted lo
 node has left gracefully. An operation has _failed_ if its node reports that, restarts, leaves in another way, or does not respond for 15
 seconds. Completed steps are not undone; check the node with *cssc explain* _NODE_.
 
-The master runs *cssc shutdown --all* and *cssc reboot --rolling*, and skips absent nodes. *cssc operations* there shows the progress and
-the result. If the operation takes down the node on which *cssc* runs, the exit status is 0, and the JSON result is "running".
+The master runs *cssc shutdown --all* and *cssc reboot --rolling*, and skips absent nodes. If the operation takes down the node on which
+*cssc* runs, the exit status is 0, and the JSON result is "running".
 
 # OPERATIONS
 
-An operation takes the _operation lock_, which a majority of the voters saves. A second operation is refused.
+An operation takes the _operation lock_, which a majority of the voters saves.
 
 Without a majority, *cssc lock* and *cssc switchover* are refused. You can still shut down or unlock a node, since a repair may need that.
 You can also switch over from a master that cannot write to /var/lib/cssc. A shutdown that is forced or comes from the operating system
@@ -1087,9 +1063,6 @@ The master dies, or is reinstalled
 	There is no master until the pause ends, or *cssc failover --fenced* ends it. In a pair, only that command helps, except with
 	_available_.
 
-No majority answers
-	The cluster state cannot change, so a replicated service that must drop a standby waits.
-
 A resume and an extension need a majority. If the unreachable voters are off and stay off, run *cssc failover --fenced* with their names on
 the master. The master of two voters is a majority by itself, so it can resume alone, and keeps serving when the pause expires. The other
 node takes nothing over until it learns of that resume, even with _available_.
@@ -1120,8 +1093,7 @@ power. So if a majority of them reboots, the pause lasts longer by that time, pl
 
 *6*
 	An operator must act: a run was held during the operation, a shutdown has continued after a failure in *shut*,
-	*cssc status --check* found a problem,
-	a check of *cssc doctor* failed, or an accepted configuration has failed on a node. *cssc import* has lost something.
+	*cssc status --check* found a problem, a check of *cssc doctor* failed, or an accepted configuration has failed on a node.
 
 *130*
 	Interrupted. The agent continues to process the request.

@@ -23,8 +23,7 @@ unknown key, a wrong type or contradictory settings, the agent does not start.
 and *cssc reload* on that node. An edited cssc.toml that all reachable nodes have loaded also becomes the agreed one. If the agreed text
 replaces an edited file, *cssc status* names the copy that is kept.
 
-The following settings must be the same on all nodes. *cssc status* shows differences, and a node that differs from the master gets
-a role only after all others.
+The following settings must be the same on all nodes. A node that differs from the master gets a role only after all others.
 
 - *name* and *gate_vice* of _[cluster]_, and *levels* of each sequence;
 - _[[node]]_, _[[witness]]_, _[[service]]_, _[[address]]_, _[[resource]]_, _[[check]]_ and _[[fence]]_;
@@ -66,8 +65,8 @@ The node table, in order of preference for roles. Other nodes are rejected. With
 
 # [[witness]]
 
-The tiebreaker, *cssc-witness*(8), which votes without being a node. *cssc witness add* writes the entry. A cluster has at most one. It
-needs two nodes or more and a *keyring*, and excludes any *two_node* but "hold". All keys are required.
+The tiebreaker, *cssc-witness*(8). *cssc witness add* writes the entry. A cluster has at most one. It needs two nodes or more and a
+*keyring*, and excludes any *two_node* but "hold". All keys are required.
 
 *name*
 	Any name that no node has.
@@ -113,9 +112,8 @@ NAME is init, shut, promote, demote, disqualify or qualify.
 	a unit has the time that systemd gives it.
 
 *on_failure*
-	The effect of a failed participant on the run. While none is set, the defaults below have three exceptions. A _[[service]]_ that fails in
-	init is retried. A master keeps the services that work if no other node would serve better. A demote kills a service that stops too
-	slowly, and continues.
+	The effect of a failed participant on the run. While none is set, the defaults below have two exceptions. A failed start follows the rules
+	of *cssc-units*(7). A demote kills a service that stops too slowly, and continues.
 
 	_hold_
 		The run stays at the level until *cssc sequence retry*, *skip* or *abort*, or until
@@ -126,8 +124,7 @@ NAME is init, shut, promote, demote, disqualify or qualify.
 		without a limit on the attempts. It acts as _continue_ in a forced shutdown, and as _fence_ after a lost lease.
 
 	_abort_
-		The run ends and is undone. Default for promote and demote. A shut, and a demote that
-		no operation requested, cannot be undone: they continue.
+		The run ends and is undone. Default for promote and demote. *cssc-units*(7) has the effects.
 
 	_continue_
 		The failure is recorded and the run continues, after any hung unit has been killed. A unit that
@@ -193,13 +190,12 @@ later is unhealthy.
 
 *data*
 	_replicated_ if the service's files reach the other nodes in a way that cssc does not see, or _disposable_ if it may lose them. Without
-	this key, cssc observes a service of the master alone, and keeps the role on its node once it has written a local file; see
-	_local-data.md_. A change restarts nothing.
+	this key, a local file of a service of the master keeps the role on its node; see _local-data.md_. A change restarts nothing.
 
 # [[address]]
 
-A virtual (floating) IP address for clients, on the master or on the vice, see *cssc-address*(8). A changed interface takes effect at once,
-and a changed level with the next start or stop.
+A virtual (floating) IP address, see *cssc-address*(8). A changed interface takes effect at once, and a changed level with the next start or
+stop.
 
 *ip*
 	The address with its prefix length, as in "192.0.2.100/24" or "2001:db8::100/64". It must not
@@ -219,7 +215,7 @@ and a changed level with the next start or stop.
 	The level, a number or "last", at which the address is added. Default: after all levels; see _addresses.md_.
 
 *fallback*
-	If true, the master has this address of the vice while no vice is up. Default: false.
+	If true, the master has this address of the vice while no vice can serve. Default: false.
 
 *label*
 	The label of the IPv4 addresses, as in "eth0:web", with at most 15 characters.
@@ -254,7 +250,7 @@ that order. *cssc apply* starts new resources and stops removed ones. Other chan
 
 On every eligible node, *cssc apply* refuses a missing agent, an unusable secrets file, and parameters that contradict the agent's metadata.
 It then runs validate-all at level 10 for each new or changed resource and the first one of each role, for at most 5 s plus 2 s for each
-further changed one. Those failures are only warnings; read them first with *cssc apply --dry-run*.
+further changed one. Those failures are only warnings.
 
 *name*
 	The name of the resource. Required.
@@ -330,8 +326,7 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *comma
 	status shows only the program.
 
 *stand_in*
-	"keepalived". A process of that name replaces keepalived, for scripts that stop it to give up the address. It takes *interval*, by
-	default "250ms", and *rise*, by default 1. See *cssc-check*(8).
+	"keepalived". See *THE DUMMY PROCESS* in *cssc-check*(8). It takes *interval*, by default "250ms", and *rise*, by default 1.
 
 *keepalived*
 	If true, *command* runs by the rules of keepalived, see *cssc-check*(8). Not with *unit*. Default: false.
@@ -368,9 +363,8 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *comma
 	*timeout* and the unit's _TimeoutStartSec=_. The check must not need anything that starts later, such as the virtual IP. Default: false.
 
 *probe*
-	The TCP port test: if *http* or *tcp* names a loopback address, another node connects to the same port on the master's addresses, and each
-	standby reports a process outside *unit* that answers the check, unless its unit has *Conflicts=* and *Before=* on *unit*. False turns
-	both off. Default: true.
+	Whether an *http* or *tcp* check of a loopback address gets the *TCP PORT TESTS* of *cssc-recovery*(7). A process does not count as stray
+	if its unit has *Conflicts=* and *Before=* on *unit*. Default: true.
 
 *minor*
 	If true, a failure counts less than any service. It causes a failover only to a node that is otherwise as healthy, and only within
@@ -379,9 +373,9 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *comma
 
 *one_node*
 	If true, the check is meant to pass on one node only, such as the primary of a database. While it does not fail on the master, its
-	failure on a standby needs no attention, and that standby counts as able to take over. The role follows the check as it does without
-	this key. Only for *http*, *tcp* and *command* without *unit*. *cssc migrate* sets it for a check that fails on all standbys.
-	Adding such a check needs *cssc apply --force*, because its trial fails on them. Default: false.
+	failure on a standby needs no attention, and that standby counts as able to take over. The role follows the check as it does without this
+	key. Only for *http*, *tcp* and *command* without *unit*. Adding such a check needs *cssc apply --force*, because its trial fails on them.
+	Default: false.
 
 *user*
 	The user of *command*, from /etc/passwd. Default: "nobody".
@@ -405,9 +399,9 @@ Each entry has a *name* and exactly one of *http*, *tcp*, *ping*, *link*, *comma
 
 # [[alert]]
 
-A command or a unit that runs when the master changes, a node is lost or returns, or a problem begins or ends; see _monitoring.md_. Any node
-may run it, for one event at a time, and no sequence waits for it. It runs at most 10 times in a row and then once a minute. One _summary_
-replaces the events that were suppressed or have failed. A failure is the problem _alert-failed_, which causes no alert.
+A command or a unit that runs when the master changes, a node is lost or returns, or a problem begins or ends; see _monitoring.md_. It runs
+for one event at a time, and no sequence waits for it. It runs at most 10 times in a row and then once a minute. One _summary_ replaces the
+events that were suppressed or have failed. A failure is the problem _alert-failed_, which causes no alert.
 
 *name*
 	The name of the alert. Its command runs as cssc-alert-_NAME_.service. Required.
@@ -521,8 +515,8 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) has the guar
 	No effect, but the nodes compare it.
 
 *flap_limit*
-	How often a node hands over for the faults of one unit or check within flap_window; 0 to 16, 0 for no limit. See *cssc-recovery*(7). The election
-	after a lost master is never delayed, but a power-off of two_node = "fence" may be, see *cssc-safety*(7). Default: 3.
+	How often a node hands over for the faults of one unit or check within flap_window; 0 to 16, 0 for no limit. See *cssc-recovery*(7). The
+	election after a lost master is never delayed. Default: 3.
 
 *flap_window*
 	The time window of flap_limit, and the time, at least 90 s, before a node that has failed as master gets another try while
@@ -537,13 +531,8 @@ These settings have no effect in a cluster of one. *cssc-safety*(7) has the guar
 *two_node*
 	What happens if exactly two nodes have a vote, see _two-nodes.md_.
 
-	With _hold_, the default, a takeover from an unreachable master needs *cssc failover --fenced*. With _fence_, the vice powers a lost
-	master off and takes over. Both nodes then need a _[[fence]]_ entry.
-
-	With _available_, a node takes over when the other node is unreachable and nobody answers ARP or neighbor discovery for the master's
-	addresses.
-	*Both nodes are master while the clients' network separates them* (split brain). The value needs an _[[address]]_ of the
-	master before any service, and is refused with a third node, a witness, or data that cssc knows of.
+	_hold_, the default, is manual failover. _fence_ needs a _[[fence]]_ entry for both nodes. _available_ *risks split brain*; it needs an
+	_[[address]]_ of the master before any service, and is refused with a third node, a witness, or data that cssc knows of.
 
 *require_stopped*
 	If true, a new master starts its services only after a proof that those of the previous one have stopped, see *cssc-safety*(7). Turning it off
@@ -612,8 +601,8 @@ A device that switches the power of a node (STONITH), see _fencing.md_. The name
 	A file with more options, such as password = 'value', like a resource's *secrets_file*. It is read at each run of the agent.
 
 *method*
-	1 to 9. The methods of a node are tried in ascending order until one confirms. Entries with the same number run in
-	parallel and must all confirm, as two power supplies require. Default: 1.
+	1 to 9. The methods of a node are tried in ascending order until one confirms. Entries with the same number run in parallel and must all
+	confirm. Default: 1.
 
 *timeout*
 	The time after which the agent is killed and has not confirmed, from "1s" to "10m". It must exceed the options delay
@@ -625,8 +614,8 @@ NAME is master or vice. Nodes may have different values.
 
 *on_member_failure*
 	What the node does when a unit of a level fails or is stopped after its start, its check fails, or a component reports that it is
-	unhealthy. The failure is always reported. An optional unit does not count. The value of the vice applies to every node but the master. A
-	failing check of the node can cause a failover whatever the value is.
+	unhealthy. The failure is always reported. The value of the vice applies to every node but the master. A failing check of the node can
+	cause a failover whatever the value is.
 
 	_switchover_
 		The master hands over to a node that serves better. If there is none, it acts as for _restart_. Only for the master,
@@ -649,8 +638,7 @@ NAME is master or vice. Nodes may have different values.
 	of the nodes. Default: false.
 
 *remote_operations*
-	What the users of other nodes can request on this one. It guards against mistakes, not against a machine that has the key. Elections,
-	takeovers and reading need no entry. Default: all.
+	What the users of other nodes can request on this one. Elections, takeovers and reading need no entry. Default: all.
 
 	- disqualify, qualify, shutdown, switchover, start: the operations. *cssc merge* needs shutdown and start.
 	- cluster-shutdown, rolling-reboot: asked of the master, which then requests shutdown on every node. A rolling reboot with *--run* also
@@ -711,8 +699,7 @@ HTTP endpoints for load balancers and monitoring, see *cssc-agent*(8) and *cssc-
 
 # [compat]
 
-Any key is accepted in this table, and all but one are ignored. The journal and *cssc doctor* name the ignored keys. This page of version 0.7
-explains them, and _upgrade.md_ those that may need a step.
+Any key is accepted in this table, and all but one are ignored. The journal names the ignored keys; see _upgrade.md_.
 
 *convert_numbers*
 	If true, a resource agent gets an unquoted number in its shortest decimal form: 1.10, 4.0, 0x1F and 0o750 as 1.1, 4, 31 and 488.

@@ -14,7 +14,7 @@ void cssc_close(void);
 
 # DESCRIPTION
 
-*cssc_close*() closes the bus connection and the descriptor of *cssc_fd*(3), and frees all memory. As at an exit, the registrations end, open invocations fail, and a level still waits for a system service that has not called *cssc_unregister*(3). Pending callbacks are not called.
+*cssc_close*() closes the bus connection and the descriptor of *cssc_fd*(3), and frees all memory. The effect on the registrations is that of an exit. Pending callbacks are not called.
 
 The next call of any function connects again. A process that exits need not call it.
 

@@ -19,7 +19,7 @@ cssc_error_t cssc_done(cssc_call_tag_t call_tag, int status);
 
 *cssc_done*() answers one invocation of a callback: *CSSC_STATUS_DONE*, or *CSSC_STATUS_ERROR*. To give a reason for an error, use *cssc_fail*(3).
 
-Call the function once, from any thread of the invoked process. Call it for a canceled invocation too, when the work has ended: the agent otherwise takes the program for hung.
+Call the function once, from any thread of the invoked process. Call it for a canceled invocation too, when the work has ended.
 
 The function waits for a running agent's reply, and not for a missing agent: *cssc_dispatch*(3) repeats the answer until the agent has accepted it.
 

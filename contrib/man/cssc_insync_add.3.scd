@@ -14,9 +14,9 @@ cssc_error_t cssc_insync_add(const char *component_name, uint64_t term, const ch
 
 # DESCRIPTION
 
-*cssc_insync_add*() adds a node to the in-sync set of a component. The node must have every acknowledged write. From the start of the call, whatever its result, the service must acknowledge no write without that node, until *cssc_insync_remove*(3) has succeeded.
+*cssc_insync_add*() adds a node to the in-sync set of a component. The service must keep the rules of AddInSync in *org.cssc.Agent1*(5) and of _replication.md_.
 
-Only the service on the master changes the set. _term_ is that in which it was promoted, from *cssc_node_info_t*. The first change creates the set with the master in it; a _node_ of NULL does only that. The call may take 10 seconds, during which other threads wait for the library. It is not repeated.
+_term_ is that in which the service was promoted, from *cssc_node_info_t*. A _node_ of NULL only creates the set. The call may take 10 seconds, during which other threads wait for the library. It is not repeated.
 
 # RETURN VALUE
 

@@ -14,9 +14,9 @@ cssc_error_t cssc_insync_remove(const char *component_name, uint64_t term, const
 
 # DESCRIPTION
 
-*cssc_insync_remove*() removes a node from the in-sync set of a component. Only after it has succeeded may the service acknowledge writes without that node. It is not an error if the node is not in the set.
+*cssc_insync_remove*() removes a node from the in-sync set of a component. RemoveInSync in *org.cssc.Agent1*(5) has the rule for writes. It is not an error if the node is not in the set.
 
-*cssc_insync_add*(3) says who may change the set, what _term_ and a _node_ of NULL mean, and how long the call may take.
+*cssc_insync_add*(3) says what _term_ and a _node_ of NULL mean, and how long the call may take.
 
 # RETURN VALUE
 

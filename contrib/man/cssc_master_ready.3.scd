@@ -19,7 +19,7 @@ cssc_error_t cssc_master_ready(cssc_master_t *master_out);
 
 # DESCRIPTION
 
-*cssc_master_ready*() stores the name of the master and the term of its mastership, when its services are ready: it has completed the last level of init or promote.
+*cssc_master_ready*() stores the name of the master and the term of its mastership, once it has completed the last level of init or promote.
 
 # RETURN VALUE
 

@@ -36,7 +36,7 @@ _role_
 	*CSSC_ROLE_MASTER*, *CSSC_ROLE_VICE*, *CSSC_ROLE_SPARE*, *CSSC_ROLE_OFFLINE* (locked), *CSSC_ROLE_NONE* (never eligible).
 
 _term_
-	Number of the mastership; the fencing token. It only increases, with the exceptions under *The term* in *cssc-safety*(7).
+	See *The term* in *cssc-safety*(7).
 
 A value from a newer agent that the library does not know is reported as *CSSC_STATE_UNKNOWN* or *CSSC_ROLE_UNKNOWN*. The structure holds no pointers and may be copied.
 

@@ -42,7 +42,7 @@ _flags_
 	*CSSC_FLAG_NOBOOT*, for a shutdown: the cluster services stop, but the node does not reboot.
 
 _result_func_, _client_data_
-	Called by *cssc_dispatch*(3) when the operation has ended, with *CSSC_RES_COMPLETED*, or *CSSC_RES_FAILED*, which includes canceled, or *CSSC_RES_UNKNOWN* when the agent was restarted meanwhile and does not know the operation any more. Within the function *cssc_error_text*(3) says why it failed. NULL if the program does not need the result.
+	Called by *cssc_dispatch*(3) when the operation has ended, with *CSSC_RES_COMPLETED*, or *CSSC_RES_FAILED*, which includes canceled, or *CSSC_RES_UNKNOWN* when the agent was restarted meanwhile and does not know the operation any more. NULL if the program does not need the result.
 
 _to_
 	For a switchover, the node that should take over.

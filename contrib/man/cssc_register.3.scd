@@ -52,7 +52,7 @@ _timeout_usec_
 _on_failure_
 	The failure policy: *CSSC_POLICY_HOLD*, *CSSC_POLICY_ABORT*, *CSSC_POLICY_CONTINUE*, *CSSC_POLICY_FENCE*, *CSSC_POLICY_RETRY*, or *CSSC_POLICY_CONFIGURED*.
 
-A component may be registered at many levels, once at each. The registration ends with *cssc_unregister*(3), *cssc_close*(3), or the exit of the process. Do not unregister before an exit: the agent then does not wait for the service while it restarts.
+A component may be registered at many levels, once at each. The registration ends with *cssc_unregister*(3), *cssc_close*(3), or the exit of the process. Do not unregister before an exit; see *A service that restarts* in *org.cssc.Agent1*(5).
 
 ## The callback
 
@@ -67,9 +67,9 @@ _node_info_
 _call_tag_
 	Identifies this invocation; tags never repeat.
 
-The function should start the work and return; report the end of the work with *cssc_done*(3) or *cssc_fail*(3), from the function itself or later, from any thread. Until then, the next level does not begin on this node.
+The function should start the work and return; report the end of the work with *cssc_done*(3) or *cssc_fail*(3), from the function itself or later, from any thread.
 
-An invocation becomes void when its sequence is canceled (*cssc_notify_registration*(3)), when a newer one for the same registration arrives, and when the message bus is restarted. The work of a void invocation must have ended before the component answers its next one, or a canceled promote could make it primary after its demote.
+An invocation becomes void when its sequence is canceled (*cssc_notify_registration*(3)), when a newer one for the same registration arrives, and when the message bus is restarted. End its work before you answer the next one; *org.cssc.Agent1*(5) says why.
 
 ## Notifications
 

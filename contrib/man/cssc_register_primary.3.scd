@@ -17,7 +17,7 @@ cssc_error_t cssc_register_primary(const char *component_name, int level, cssc_p
 
 # DESCRIPTION
 
-*cssc_register_primary*() asks for a call of _promote_ when the node becomes master, or already is, and for a call of _demote_ when it ceases to be. A primary of a lower _level_ is promoted earlier, and demoted later. The program must start as a standby, and both functions must be safe to run twice. PRIMARIES in *org.cssc.Agent1*(5) has the details.
+*cssc_register_primary*() asks for the calls of _promote_ and _demote_ under PRIMARIES in *org.cssc.Agent1*(5). The program must start as a standby, and both functions must be safe to run twice; see _levels.md_.
 
 *cssc_dispatch*(3) calls the functions, with the arguments that *cssc_register*(3) describes. A function returns NULL when its work is done, or else the reason of the failure. The library copies the reason, and answers the agent.
 

@@ -70,7 +70,7 @@ After a restart of the *message bus*, it reconnects within two seconds, and regi
 
 # NOT GUARANTEED
 
-A callback may be repeated: its work must be idempotent by term, sequence and level.
+The rules under *Callbacks at levels* in *org.cssc.Agent1*(5) apply.
 
 The library does not stop a service when its node loses its role; the agent does, see PRIMARIES in *org.cssc.Agent1*(5). A program that the agent does not kill, as in a login session, must check the term itself.
 

@@ -20,7 +20,7 @@ Under the name of a group, calls about the configuration, keys and migration go 
 
 ## Callbacks at levels
 
-A component calls _RegisterCallback_ and receives the signal _Callback_ when its level is reached. When its work is done, it calls _Done_ with the tag of the signal. The next level begins when all participants are done. Work must be idempotent by term, sequence and level.
+A component calls _RegisterCallback_ and receives the signal _Callback_ when its level is reached. When its work is done, it calls _Done_ with the tag of the signal. The next level begins when all participants are done. A call may be repeated, so its work must be idempotent by term, sequence and level.
 
 _Callback_ and _SequenceCanceled_ are sent to one connection only. Clients should check that the sender owns the name.
 
@@ -76,7 +76,7 @@ A program that starts late, or restarts, has missed the levels that gave the nod
 . the levels of init that the node has passed;
 . on a master or vice, the passed levels of promote; on a locked node, those of disqualify.
 
-Without the option, a master still makes the calls of promote, and those of init for a component with a callback for promote or demote. The value false refuses those too. A program that gets no such calls must read Role, Term, Ready and Sequence. The node stays healthy, and *cssc registrations* shows the missed calls.
+Without the option, a master still makes the calls of promote, and those of init for a component with a callback for promote or demote. The value false refuses those too. A program that gets no such calls must read Role, Term, Ready and Sequence. The node stays healthy.
 
 Between programs the level decides, as in the init of a master. A call waits for those of lower levels, also if their program is restarting, unless that is optional, was stopped or has failed. A call of init also waits until the master has reached the level below, and holds only the higher levels of promote. A running sequence waits for a lower level that is restarting, until _registration_timeout_ after its beginning.
 
@@ -150,7 +150,7 @@ The fields of the lists of nodes, registrations and operations are as the proper
 	Returns the checkpoint of a component, with the term in which it was saved. Version is 0 if there is none. The master confirms the answer, so the call fails without one.
 
 *SetCheckpoint(s component, t term, ay data, t flags, out t version)*
-	Replaces the checkpoint of a component by up to 8 KiB; empty data delete it. Returns when a quorum has saved it. Refused unless this node is the master of the term, and with two\_node = "available". After TryAgain or Timeout it may have been saved, and the call may be repeated.
+	Replaces the checkpoint of a component by up to 8 KiB; empty data delete it. Returns when a quorum has saved it. Refused like AddInSync, and with two\_node = "available". After TryAgain or Timeout it may have been saved, and the call may be repeated.
 
 *GetPendingCallbacks(out a(tsosita{sv}) invocations)*
 	Lists the open invocations of the calling connection, with the arguments of the Callback signal, and always with resume. After a restart of the agent, invocations that are not listed were canceled, and unknown ones were missed.
@@ -191,7 +191,7 @@ The fields of the lists of nodes, registrations and operations are as the proper
 	Returns all properties and lists as one JSON document, see *STATUS DOCUMENT*.
 
 *ListNodes(t flags, out a(ssstbbbsso) nodes)*
-	Lists the nodes of the cluster as this node sees them: node, state, role, term, eligible, qualified, alive, why, address, object.
+	Lists the nodes: node, state, role, term, eligible, qualified, alive, why, address, object.
 
 *ListRegistrations(t flags, out a(tssisstso) registrations)*
 	Lists the registrations: number, component, sequence, level, connection, unit, time limit, failure policy, object.
@@ -248,7 +248,7 @@ The fields of the lists of nodes, registrations and operations are as the proper
 	Does what *cssc pause* does, for at least one second. Returns the end in microseconds since the epoch, and the voters and eligible nodes that have not confirmed the pause. Options: reason (s).
 
 *Resume(t flags, out b was\_paused)*
-	Does what *cssc resume* does. Like a further Pause, it needs a majority that answers the master.
+	Does what *cssc resume* does.
 
 *ForgetCluster(t flags)*
 	Does what *cssc voter forget* does.
@@ -580,9 +580,8 @@ _replication.md_ explains how a service keeps its set. At most 32 components hav
   *cssc failover --accept-data-loss* can promote it.
 - *cssc status --check* fails while a running standby is not in sync, unless that node is locked.
 
-Changes take effect in the order of the calls, when a majority of the voters has saved them. Without a majority, a removal waits, and the
-service's writes must wait too. With two\_node = "fence", it may wait for _window_, see *cssc-safety*(7). Each call gives up after 10 s. A
-waiting call holds up its connection, so a service with callbacks should use a second connection.
+Changes take effect in the order of the calls. Without a majority, a removal waits, and the service's writes must wait too. Each call gives
+up after 10 s. A waiting call holds up its connection, so a service with callbacks should use a second connection.
 
 The field accepted\_losses of the status counts the uses of *cssc failover --accept-data-loss*, so that a service can keep the copy of a
 returning node instead of rewinding it.
@@ -590,15 +589,14 @@ returning node instead of rewinding it.
 To notice a restore, save the field _voter_ of *cssc insync list --json* beside the data; it changes when cssc finds that the node was restored. A node that is master by then shows _restored_master_ instead, and its standbys need a full copy. A cluster that is founded anew has no sets, so nobody knows the newest copy. Create a set again only if the status has _data_chosen_, as after *cssc failover --last-resort*.
 
 The state in ReportReplicas may have several parts, separated by "; ". The plan of a switchover repeats each part of the master's state that
-begins with "warning: ". Until the first ReportStandby in a boot, the vice has its addresses as usual. While its copy is stale, /vice and
-/replica answer 503.
+begins with "warning: ". Until the first ReportStandby in a boot, the vice has its addresses as usual.
 
 # CHECKPOINTS
 
-Checkpoints are part of the cluster state. At most 32 components have one, with 32 KiB in all. The master saves at most five a second.
+At most 32 components have a checkpoint, with 32 KiB in all. The master saves at most five a second.
 
-A callback of promote has the flag _failover_ if the former master did not hand over, and so could not save a last checkpoint in demote. A
-node that becomes master in init must assume the same. Without the flag, that last write may still have failed, as on a full disk.
+With the flag _failover_, the former master could not save a last checkpoint in demote. A node that becomes master in init must assume the
+same. Without the flag, that last write may still have failed, as on a full disk.
 
 # STATUS DOCUMENT
 

@@ -26,20 +26,33 @@ const (
 	Interrupted = 130 // a signal ended the command; the request continues
 )
 
-// failure is an error with an exit status and hints.
-type failure struct {
+// ExitError is an error with an exit status and hints.
+type ExitError struct {
 	code  int
 	cause error
 	hints []string
 }
 
-func (f *failure) Error() string { return f.cause.Error() }
-func (f *failure) Unwrap() error { return f.cause }
+func (e *ExitError) Error() string { return e.cause.Error() }
+func (e *ExitError) Unwrap() error { return e.cause }
 
 // Usagef returns an error for a wrong command line.
-func Usagef(format string, args ...any) error {
-	return &failure{code: Usage, cause: fmt.Errorf(format, args...)}
+func Usagef(format string, args ...any) *ExitError {
+	return &ExitError{code: Usage, cause: fmt.Errorf(format, args...)}
 }
+
+// Refusef returns an error for a missing precondition or permission.
+func Refusef(format string, args ...any) *ExitError {
+	return &ExitError{code: Refused, cause: fmt.Errorf(format, args...)}
+}
+
+// Failedf returns an error for a command that ran and failed.
+func Failedf(format string, args ...any) *ExitError {
+	return &ExitError{code: Failed, cause: fmt.Errorf(format, args...)}
+}
+
+// WithHints returns the error with advice, of which each hint is printed on its own line.
+func (e *ExitError) WithHints(hints ...string) error { return Fail(e.code, e.cause, hints...) }
 
 // Misuse returns an error for a wrong command line that begins with the name of the command, such as "fence test".
 func Misuse(cmd *cobra.Command, text string, hints ...string) error {
@@ -47,19 +60,19 @@ func Misuse(cmd *cobra.Command, text string, hints ...string) error {
 		text = name + ": " + text
 	}
 
-	return Fail(Usage, errors.New(text), hints...)
+	return Usagef("%s", text).WithHints(hints...)
 }
 
-// HasStatus reports whether Fail or Usagef has made the error, or one that it wraps.
+// HasStatus reports whether the error is an ExitError, or wraps one.
 func HasStatus(err error) bool {
-	_, ok := errors.AsType[*failure](err)
+	_, ok := errors.AsType[*ExitError](err)
 
 	return ok
 }
 
 // Fail returns an error with an exit status and hints.
 func Fail(code int, cause error, hints ...string) error {
-	return &failure{code: code, cause: cause, hints: hints}
+	return &ExitError{code: code, cause: cause, hints: hints}
 }
 
 // StartAgentHint is the advice if no agent runs.
@@ -67,7 +80,7 @@ const StartAgentHint = "start it: on a new machine with cssc init or cssc join, 
 
 // Classify returns the exit status and the hints for an error.
 func Classify(err error) (code int, hints []string) {
-	if known, ok := errors.AsType[*failure](err); ok {
+	if known, ok := errors.AsType[*ExitError](err); ok {
 		return known.code, known.hints
 	}
 	switch {

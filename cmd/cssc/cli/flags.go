@@ -46,7 +46,7 @@ func checkReason(cmd *cobra.Command) error {
 	reason, _ := cmd.Flags().GetString("reason") // not every command has one
 	isUnwanted := func(r rune) bool { return unicode.IsControl(r) && !strings.ContainsRune("\t\n\r\u0085", r) }
 	if len(reason) > dbusapi.MaxMessage || !utf8.ValidString(reason) || strings.ContainsFunc(reason, isUnwanted) {
-		return Fail(Refused, fmt.Errorf("--reason: want at most %d bytes of UTF-8 text without control characters", dbusapi.MaxMessage))
+		return Refusef("--reason: want at most %d bytes of UTF-8 text without control characters", dbusapi.MaxMessage)
 	}
 
 	return nil
@@ -129,8 +129,8 @@ func ParsePositions(sequence levels.Sequence, texts []string) ([]levels.Position
 	for _, text := range texts {
 		level, err := levels.ParseLevel(strings.TrimSpace(text))
 		if err != nil {
-			return nil, Fail(Usage, fmt.Errorf("--%s %s: no such level", sequence, text),
-				fmt.Sprintf("levels are 0, 1, … up to %d as configured, then last", levels.MaxLevel))
+			return nil, Usagef("--%s %s: no such level", sequence, text).
+				WithHints(fmt.Sprintf("levels are 0, 1, … up to %d as configured, then last", levels.MaxLevel))
 		}
 		list = append(list, levels.Position{Sequence: sequence, Level: level})
 	}

@@ -107,7 +107,7 @@ func (a *App) checkGroup(ctx context.Context, cmd *cobra.Command) error {
 		return nil
 	}
 	if status, err := a.InGroup("").Status(ctx); err == nil && !slices.Contains(groupNames(status.Groups), a.Group) {
-		return Fail(Refused, fmt.Errorf("%s %s: the cluster has no such group", source, a.Group),
+		return Refusef("%s %s: the cluster has no such group", source, a.Group).WithHints(
 			"the groups are: "+strings.Join(append([]string{names.DefaultGroup}, groupNames(status.Groups)...), ", "),
 			"to add it: cssc group add "+a.Group)
 	}

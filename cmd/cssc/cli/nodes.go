@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -116,7 +115,7 @@ func FindNode(status *levels.Status, name string) (levels.NodeView, error) {
 	if node.Node == "" {
 		known := lists.Map(status.Nodes, func(node levels.NodeView) string { return string(node.Node) })
 
-		return node, Fail(Refused, fmt.Errorf("node %q: not a node of this cluster", name), "the nodes are: "+OneOf(known))
+		return node, Refusef("node %q: not a node of this cluster", name).WithHints("the nodes are: " + OneOf(known))
 	}
 
 	return node, nil

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -41,8 +40,8 @@ func PlanID(master levels.NodeID, plan []string) string {
 }
 
 func stalePlan(what string) error {
-	return Fail(Refused, fmt.Errorf("%s: the cluster has changed since the plan was made; nothing was done", what),
-		"request it again to see the new plan")
+	return Refusef("%s: the cluster has changed since the plan was made; nothing was done", what).
+		WithHints("request it again to see the new plan")
 }
 
 // ConfirmCurrentPlan is ConfirmPlan for a plan that read can make again. It refuses unless the plan then has the ID that the user has
@@ -90,9 +89,9 @@ func (a *App) ConfirmPlan(ctx context.Context, yes bool, what string, plan []str
 	case err != nil && ctx.Err() != nil:
 		a.Printf("\n")
 
-		return Fail(Failed, errors.New("nothing was done: no answer"))
+		return Failedf("nothing was done: no answer")
 	default:
-		return Fail(Failed, errors.New("nothing was done"))
+		return Failedf("nothing was done")
 	}
 }
 

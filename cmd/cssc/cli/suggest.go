@@ -128,7 +128,7 @@ func subcommands(cmd *cobra.Command, args []string) error {
 		expected = ExpectedBy(cmd.Name() + "-" + args[0]) // the hint for the verb alone is about other things than those of this command
 	}
 
-	return Fail(Usage, fmt.Errorf("unknown command %q", args[0]), cmp.Or(expected, hint))
+	return Usagef("unknown command %q", args[0]).WithHints(cmp.Or(expected, hint))
 }
 
 // flagError adds a hint to a flag error: the most similar flag, if there is one.

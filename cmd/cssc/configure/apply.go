@@ -71,7 +71,7 @@ func ReadFile(in io.Reader, path string) ([]byte, error) {
 	if path != "-" {
 		file, err := os.Open(path)
 		if err != nil {
-			return nil, cli.Fail(cli.Usage, fmt.Errorf("apply: %w", err))
+			return nil, cli.Usagef("apply: %w", err)
 		}
 		defer func() { _ = file.Close() }()
 		in = file
@@ -79,15 +79,15 @@ func ReadFile(in io.Reader, path string) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(in, dbusapi.MaxFile+1))
 	switch {
 	case err != nil:
-		return nil, cli.Fail(cli.Usage, fmt.Errorf("apply: %w", err))
+		return nil, cli.Usagef("apply: %w", err)
 	case len(data) > dbusapi.MaxFile:
-		return nil, cli.Fail(cli.Refused, fmt.Errorf("apply %s: the file is larger than %d bytes", path, dbusapi.MaxFile))
+		return nil, cli.Refusef("apply %s: the file is larger than %d bytes", path, dbusapi.MaxFile)
 	case len(strings.TrimSpace(string(data))) == 0:
-		return nil, cli.Fail(cli.Refused, fmt.Errorf("apply %s: the file is empty", path))
+		return nil, cli.Refusef("apply %s: the file is empty", path)
 	}
 	text, err := config.Normalize(data)
 	if err != nil {
-		return nil, cli.Fail(cli.Refused, fmt.Errorf("apply %s: %w", path, err))
+		return nil, cli.Refusef("apply %s: %w", path, err)
 	}
 
 	return []byte(text), nil
@@ -211,8 +211,7 @@ func commit(ctx context.Context, a *cli.App, agent *cli.Agent, p *plannedChange)
 	request := p.request
 	removed := p.plan.Nodes(levels.ConfigStepStop)
 	if self := p.follower.before.Node; slices.Contains(removed, self) {
-		return applied, cli.Fail(cli.Refused, fmt.Errorf("apply: the file does not list this node, %s", self),
-			"run cssc apply on a node that the file lists")
+		return applied, cli.Refusef("apply: the file does not list this node, %s", self).WithHints("run cssc apply on a node that the file lists")
 	}
 	if len(removed) > 0 { // a plan that has become stale at the prompt must not stop a node
 		if _, err = agent.ApplyConfiguration(ctx, request); err != nil {

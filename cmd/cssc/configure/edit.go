@@ -178,9 +178,9 @@ func CheckHandEdits(plan levels.ConfigPlan) error {
 		return nil
 	}
 
-	return cli.Fail(cli.Refused,
-		fmt.Errorf("cssc.toml was edited on %s, and %w", diagnose.JoinNodes(nodes, ", "), errEditedByHand),
-		"to keep the edit, run on "+string(nodes[0])+": cssc apply "+names.ConfigFile, "to discard it: cssc config show | cssc apply -")
+	return cli.Refusef("cssc.toml was edited on %s, and %w", diagnose.JoinNodes(nodes, ", "), errEditedByHand).WithHints(
+		"to keep the edit, run on "+string(nodes[0])+": cssc apply "+names.ConfigFile,
+		"to discard it: cssc config show | cssc apply -")
 }
 
 // needsConfirmation reports whether a plan stops or removes a node, or warns of anything but the trial of a check.

@@ -2,7 +2,6 @@ package edit
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -209,8 +208,8 @@ func refuseNetmask(action string, arguments []string) error {
 		length = strconv.Itoa(ones)
 	}
 
-	return cli.Fail(cli.Usage, fmt.Errorf("%s: write the address and its network as IP/LENGTH", action),
-		fmt.Sprintf("did you mean: cssc %s %s/%s", action, match[1], cmp.Or(length, "LENGTH")))
+	return cli.Usagef("%s: write the address and its network as IP/LENGTH", action).
+		WithHints(fmt.Sprintf("did you mean: cssc %s %s/%s", action, match[1], cmp.Or(length, "LENGTH")))
 }
 
 // parseServiceAddress returns -1 for a missing length.
@@ -295,7 +294,7 @@ func (o *addressOptions) fields(now tomltext.Entry) (fields []tomltext.Field, _ 
 		fields = append(fields, setting("fallback", nil))
 	}
 	if slices.Contains(o.other, setting("fallback", true)) && role != levels.RoleVice.String() {
-		return nil, cli.Fail(cli.Usage, errors.New("only an address of the vice can fall back to the master"), "add: --role vice")
+		return nil, cli.Usagef("only an address of the vice can fall back to the master").WithHints("add: --role vice")
 	}
 
 	return append(fields, o.other...), nil
@@ -363,7 +362,8 @@ func (o *addressOptions) localNetwork() (netip.Prefix, error) {
 		}
 	}
 	if bits < 0 {
-		return netip.Prefix{}, cli.Fail(cli.Refused, errors.New("it is in no network of this node"), "list the networks: ip -brief address",
+		return netip.Prefix{}, cli.Refusef("it is in no network of this node").WithHints(
+			"list the networks: ip -brief address",
 			fmt.Sprintf("if the address is right, name its network and interface: cssc address add %s/LENGTH --interface NAME",
 				shell.Quote(o.ip.String())))
 	}

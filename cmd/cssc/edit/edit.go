@@ -54,7 +54,7 @@ type Edit struct {
 func (e Edit) Apply(agreedText string, dropIns []DropIn) (*tomltext.Document, error) {
 	text, err := tomltext.Parse(agreedText)
 	if err != nil {
-		return nil, cli.Fail(cli.Refused, fmt.Errorf("the agreed cssc.toml cannot be read: %w", err), editByHandHint)
+		return nil, cli.Refusef("the agreed cssc.toml cannot be read: %w", err).WithHints(editByHandHint)
 	}
 	for _, file := range dropIns {
 		found := findEntries(file.Text, e.array, e.isSubject)
@@ -64,13 +64,13 @@ func (e Edit) Apply(agreedText string, dropIns []DropIn) (*tomltext.Document, er
 		case e.change(file.Text, found) == nil && file.Text.String() == before:
 			return text, nil
 		default:
-			return nil, cli.Fail(cli.Refused, fmt.Errorf("it is configured in %s, which belongs to this node alone", file.path),
-				"change that file on every node, and run there: cssc reload")
+			return nil, cli.Refusef("it is configured in %s, which belongs to this node alone", file.path).
+				WithHints("change that file on every node, and run there: cssc reload")
 		}
 	}
 	err = e.change(text, findEntries(text, e.array, e.isSubject))
 	if err != nil && !cli.HasStatus(err) {
-		return nil, cli.Fail(cli.Refused, fmt.Errorf("the agreed cssc.toml cannot be edited: %w", err), editByHandHint)
+		return nil, cli.Refusef("the agreed cssc.toml cannot be edited: %w", err).WithHints(editByHandHint)
 	}
 
 	return text, err

@@ -2,7 +2,6 @@ package edit
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,8 +52,9 @@ func RemoveGroup(name string, mayRun bool) (Edit, error) {
 			}
 		}
 		if len(left) > 0 {
-			return cli.Fail(cli.Refused, errors.New("it still has "+strings.Join(left, ", ")),
-				"remove that first: cssc service remove UNIT; cssc address remove IP", "or "+editByHandHint)
+			return cli.Refusef("it still has %s", strings.Join(left, ", ")).WithHints(
+				"remove that first: cssc service remove UNIT; cssc address remove IP",
+				"or "+editByHandHint)
 		}
 
 		return removeEntries(text, groupKey, found)
@@ -99,9 +99,9 @@ func isOfNode(entry tomltext.Entry) bool {
 func (e Edit) CheckGroup(agreedText, group string) error {
 	for _, owner := range groupsOf(agreedText, e.array, e.isSubject) {
 		if owner != group && len(groupsOf(agreedText, e.array, func(t tomltext.Entry) bool { return e.isSubject(t) && isOfNode(t) })) > 0 {
-			return cli.Fail(cli.Refused, errors.New("it runs on all nodes, and counts for every group already"), "omit --group")
+			return cli.Refusef("it runs on all nodes, and counts for every group already").WithHints("omit --group")
 		} else if owner != group {
-			return cli.Fail(cli.Refused, errors.New("it is in "+config.DescribeGroup(owner)),
+			return cli.Refusef("it is in %s", config.DescribeGroup(owner)).WithHints(
 				fmt.Sprintf("omit --group; to move it to another group, first run: cssc %s remove %s", e.array,
 					shell.Quote(cmp.Or(cmp.Or(e.Subjects...), e.Subject))))
 		}

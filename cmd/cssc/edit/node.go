@@ -2,7 +2,6 @@ package edit
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"net"
 	"reflect"
@@ -43,8 +42,8 @@ func AddNode(argument string, isVotingOnly *bool) (Edit, error) {
 	e.change = options.put
 	e.review = func(status *levels.Status, text *tomltext.Document) ([]string, error) {
 		if !slices.ContainsFunc(status.Nodes, func(node levels.NodeView) bool { return node.Address != "" }) {
-			return nil, cli.Fail(cli.Refused, errors.New("this machine runs alone, and has founded no cluster"),
-				fmt.Sprintf("found one: cssc init CLUSTER %s=ADDRESS %s", status.Node, shell.Quote(options.name+"="+options.address)))
+			return nil, cli.Refusef("this machine runs alone, and has founded no cluster").
+				WithHints(fmt.Sprintf("found one: cssc init CLUSTER %s=ADDRESS %s", status.Node, shell.Quote(options.name+"="+options.address)))
 		}
 		if len(text.Entries(nodeArray)) > 2 || isVotingOnly != nil && *isVotingOnly {
 			if err := checkNotAvailable(status); err != nil {
@@ -64,8 +63,8 @@ func checkNotAvailable(status *levels.Status) error {
 		return nil
 	}
 
-	return cli.Fail(cli.Refused, errors.New(`two_node = "available" allows no third node and no witness; three voters fail over without it`),
-		append(cli.TwoNodeHints(config.TwoNodeHold), "then repeat this command")...)
+	return cli.Refusef(`two_node = "available" allows no third node and no witness; three voters fail over without it`).
+		WithHints(append(cli.TwoNodeHints(config.TwoNodeHold), "then repeat this command")...)
 }
 
 func nodeEdit(action, name string) Edit {
@@ -184,7 +183,7 @@ func RemoveNode(name levels.NodeID, keepsKeys bool) Edit {
 	}
 	e.change = func(text *tomltext.Document, found []int) error {
 		if witness, _ := WitnessOf(text); witness == name {
-			return cli.Fail(cli.Refused, errors.New("it is the witness, and no node"), "run: cssc witness remove")
+			return cli.Refusef("it is the witness, and no node").WithHints("run: cssc witness remove")
 		}
 		devices := findEntries(text, "fence", func(entry tomltext.Entry) bool { return entry["node"] == string(name) })
 
@@ -223,12 +222,12 @@ func checkRemovable(status *levels.Status, name levels.NodeID) error {
 	case len(hints) == 0:
 		return nil
 	case len(status.Nodes) == 1:
-		return cli.Fail(cli.Refused, errors.New("it is the only node"), "to stop its services: cssc shutdown --noboot")
+		return cli.Refusef("it is the only node").WithHints("to stop its services: cssc shutdown --noboot")
 	case status.Master == name:
-		return cli.Fail(cli.Refused, errors.New("it is the master"), hints...)
+		return cli.Refusef("it is the master").WithHints(hints...)
 	case len(led) > 0:
-		return cli.Fail(cli.Refused, errors.New("it is the master of group "+led[0].Name), hints...)
+		return cli.Refusef("it is the master of group %s", led[0].Name).WithHints(hints...)
 	default:
-		return cli.Fail(cli.Refused, errors.New("a node cannot remove itself"), hints...)
+		return cli.Refusef("a node cannot remove itself").WithHints(hints...)
 	}
 }

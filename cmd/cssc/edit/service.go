@@ -2,7 +2,6 @@ package edit
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -72,7 +71,7 @@ func declareResourceData(name string, data []tomltext.Field) Edit {
 	e.isSubject = func(entry tomltext.Entry) bool { return entry["name"] == name }
 	e.change = func(text *tomltext.Document, found []int) error {
 		if len(found) == 0 {
-			return cli.Fail(cli.Refused, errors.New("the cluster has no such [[resource]]"), "list the resources: cssc service list")
+			return cli.Refusef("the cluster has no such [[resource]]").WithHints("list the resources: cssc service list")
 		}
 
 		return putEntry(text, e.array, found, data...)
@@ -103,7 +102,7 @@ func StopService(name string, stops bool) (Edit, error) {
 	}
 	e.change = func(text *tomltext.Document, found []int) error {
 		if len(found) == 0 {
-			return cli.Fail(cli.Refused, errors.New("the cluster has no such [[service]]"),
+			return cli.Refusef("the cluster has no such [[service]]").WithHints(
 				"if the unit is only attached to a level, add it first, with its --role and --level: cssc service add "+shell.Quote(e.Subject),
 				"list the services: cssc service list")
 		}
@@ -149,11 +148,10 @@ func refuseFile(action, name string) error {
 	case !strings.Contains(name, "/"), err == nil && info.IsDir():
 		return nil
 	case unitFile.MatchString(name):
-		return cli.Fail(cli.Usage, fmt.Errorf("%s: want the name of a unit, not the path of its file", action),
-			"did you mean: cssc "+action+" "+base)
+		return cli.Usagef("%s: want the name of a unit, not the path of its file", action).WithHints("did you mean: cssc " + action + " " + base)
 	case err == nil && info.Mode()&0o111 != 0:
-		return cli.Fail(cli.Usage, fmt.Errorf("%s: want the name of a unit, not a program", action),
-			"find the unit that runs it: systemctl list-unit-files | grep "+base)
+		return cli.Usagef("%s: want the name of a unit, not a program", action).
+			WithHints("find the unit that runs it: systemctl list-unit-files | grep " + base)
 	default:
 		return nil
 	}
@@ -209,8 +207,7 @@ func parseServiceOptions(flags ServiceFlags) (_ *serviceOptions, err error) {
 	o := &serviceOptions{group: flags.Group}
 	for _, role := range lists.Map(flags.Roles, strings.TrimSpace) {
 		if !slices.Contains(config.ServiceRoles(), role) {
-			return nil, cli.Fail(cli.Usage, fmt.Errorf("--role %.20s: no such role", role),
-				"the roles are: "+strings.Join(config.ServiceRoles(), ", "))
+			return nil, cli.Usagef("--role %.20s: no such role", role).WithHints("the roles are: " + strings.Join(config.ServiceRoles(), ", "))
 		}
 		o.roles = lists.AppendNew(o.roles, role)
 	}
@@ -262,8 +259,8 @@ func parseCheck(url string) (*tomltext.Field, error) {
 	case rest != "" && strings.EqualFold(scheme, "tcp"):
 		return new(setting(config.CheckTCP, strings.TrimSuffix(rest, "/"))), nil
 	default:
-		return nil, cli.Fail(cli.Usage, errors.New("--check: want a URL, like http://localhost/ or tcp://localhost:5432"),
-			"for the other kinds of checks, see [[check]] in cssc.toml(5)")
+		return nil, cli.Usagef("--check: want a URL, like http://localhost/ or tcp://localhost:5432").
+			WithHints("for the other kinds of checks, see [[check]] in cssc.toml(5)")
 	}
 }
 
@@ -285,7 +282,7 @@ func (o *serviceOptions) put(text *tomltext.Document, found []int) error {
 		roles = []string{levels.RoleMaster.String()}
 	}
 	if len(o.level) > 0 && o.level[0].Value != nil && !slices.ContainsFunc(roles, hasLevels) {
-		return cli.Fail(cli.Usage, fmt.Errorf("the role %s has no levels", roles[0]), "omit --level")
+		return cli.Usagef("the role %s has no levels", roles[0]).WithHints("omit --level")
 	}
 	unwanted := slices.DeleteFunc(slices.Clone(found), func(index int) bool { return slices.Contains(roles, RoleOf(entries[index])) })
 	for _, role := range roles {
@@ -363,7 +360,7 @@ func (o *serviceOptions) putStartPeriod(text *tomltext.Document) error {
 	}
 	found := findEntries(text, checkArray, func(check tomltext.Entry) bool { return check["unit"] == o.unit })
 	if len(found) == 0 && o.startPeriod.Value != nil {
-		return cli.Fail(cli.Usage, errors.New("--start-period: the unit has no check"), "add one with --check URL")
+		return cli.Usagef("--start-period: the unit has no check").WithHints("add one with --check URL")
 	}
 
 	return putAll(text, checkArray, found, *o.startPeriod)

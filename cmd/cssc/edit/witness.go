@@ -2,8 +2,6 @@ package edit
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -49,16 +47,17 @@ func AddWitness(argument string, replaces bool) (Edit, error) {
 			return putEntry(text, witnessArray, found, setting("name", name), setting("address", address), setting("id", id))
 		}
 		if other := TextOf(text.Entries(witnessArray)[found[0]], "name"); other != name {
-			return cli.Fail(cli.Refused, fmt.Errorf("the cluster has the witness %s, and can have only one", other),
-				"to use this one instead: cssc witness replace "+shell.Quote(name+"="+address))
+			return cli.Refusef("the cluster has the witness %s, and can have only one", other).
+				WithHints("to use this one instead: cssc witness replace " + shell.Quote(name+"="+address))
 		}
 
 		return putEntry(text, witnessArray, found, setting("address", address))
 	}
 	e.review = func(status *levels.Status, _ *tomltext.Document) ([]string, error) {
 		if len(diagnose.Agents(status)) < 2 {
-			return nil, cli.Fail(cli.Refused, errors.New("a witness decides between nodes, and this one is alone"),
-				"first found a cluster of two: cssc init CLUSTER n1=ADDRESS n2=ADDRESS", "or add a node: cssc node add NODE=ADDRESS")
+			return nil, cli.Refusef("a witness decides between nodes, and this one is alone").WithHints(
+				"first found a cluster of two: cssc init CLUSTER n1=ADDRESS n2=ADDRESS",
+				"or add a node: cssc node add NODE=ADDRESS")
 		}
 
 		return nil, checkNotAvailable(status)
@@ -72,7 +71,7 @@ func RemoveWitness(name string) Edit {
 	e := witnessEdit("witness remove", cmp.Or(name, "from the cluster"))
 	e.change = func(text *tomltext.Document, found []int) error {
 		if listed, _ := WitnessOf(text); name != "" && listed != "" && string(listed) != name {
-			return cli.Fail(cli.Refused, fmt.Errorf("the witness is %s", listed), "to remove that: cssc witness remove")
+			return cli.Refusef("the witness is %s", listed).WithHints("to remove that: cssc witness remove")
 		}
 
 		return removeEntries(text, witnessArray, found)

@@ -69,7 +69,7 @@ func (f *follower) ended(operation levels.OperationView) error {
 	}
 	hint := "details: cssc status; cssc log"
 
-	return cli.Fail(cli.Failed, fmt.Errorf("%s: %s: %s", RequestText(f.request), operation.Result, cli.OrDash(operation.Error)), hint)
+	return cli.Failedf("%s: %s: %s", RequestText(f.request), operation.Result, cli.OrDash(operation.Error)).WithHints(hint)
 }
 
 func (f *follower) doneText(operation levels.OperationView) string {
@@ -124,7 +124,7 @@ func (f *follower) handleUnknownOperation() error {
 		hint = "the local agent was restarted and no longer tracks the operation, which continues: cssc status " + f.node
 	}
 
-	return cli.Fail(cli.Failed, fmt.Errorf("%s: the agent no longer knows operation %d", RequestText(f.request), f.id), hint)
+	return cli.Failedf("%s: the agent no longer knows operation %d", RequestText(f.request), f.id).WithHints(hint)
 }
 
 // held stops tracking because the run is held and an operator must decide. The operation continues

@@ -106,21 +106,22 @@ func (f *founding) checkRepetition() error {
 	case f.before.configErr != nil:
 		return cli.Fail(cli.Refused, f.before.configErr, "correct or remove that file, and check the result with: cssc verify")
 	case len(c.Nodes) == 0:
-		return cli.Fail(cli.Refused, errors.New("this machine is a member of a cluster, but its cssc.toml lists no node"),
-			"fetch the file again: cssc join ADDRESS")
+		return cli.Refusef("this machine is a member of a cluster, but its cssc.toml lists no node").
+			WithHints("fetch the file again: cssc join ADDRESS")
 	case c.Levels.Cluster != f.wanted.name || !f.wanted.hasNodes(c.Nodes):
 	case f.wanted.twoNode != "" && f.wanted.twoNode != c.Mastership.TwoNode:
-		return cli.Fail(cli.Refused, fmt.Errorf("the cluster %s exists already, with two_node = %q", f.wanted.name, c.Mastership.TwoNode),
-			cli.TwoNodeHints(f.wanted.twoNode)...)
+		return cli.Refusef("the cluster %s exists already, with two_node = %q", f.wanted.name, c.Mastership.TwoNode).
+			WithHints(cli.TwoNodeHints(f.wanted.twoNode)...)
 	default:
 		return nil
 	}
 	names := lists.Map(c.Nodes, func(node config.Node) string { return string(node.Name) + "=" + node.AddressesText() })
 
-	return cli.Fail(cli.Refused,
-		fmt.Errorf("%s is already a member of the cluster %s (%s)", f.before.name, cli.OrDash(c.Levels.Cluster), strings.Join(names, " ")),
+	return cli.Refusef("%s is already a member of the cluster %s (%s)", f.before.name, cli.OrDash(c.Levels.Cluster),
+		strings.Join(names, " ")).WithHints(
 		"change its nodes: cssc node add NODE=ADDRESS, cssc node remove NODE; anything else: cssc apply FILE",
-		"move this machine to another cluster: cssc join ADDRESS --force", "only if that cluster has removed it: "+cli.ResetCommand)
+		"move this machine to another cluster: cssc join ADDRESS --force",
+		"only if that cluster has removed it: "+cli.ResetCommand)
 }
 
 // prepare checks all that a new cluster needs, and changes nothing.
@@ -155,7 +156,7 @@ func (f *founding) explainInvalid(err error) error {
 	alone := f.wanted.appendTo(config.JoinLocal("", fmt.Sprintf("node = %q\n", f.before.name)), &config.Config{}, "/keyring")
 	_, own := config.Check(f.Machine.ConfigDir, alone)
 	if invalid, ok := errors.AsType[*config.InvalidError](own); ok {
-		return cli.Fail(cli.Usage, errors.New(invalid.Problems[0].Text), "usage: "+cli.InitUsage)
+		return cli.Usagef("%s", invalid.Problems[0].Text).WithHints("usage: " + cli.InitUsage)
 	}
 
 	err = fmt.Errorf("the cluster does not fit the settings in %s: %w", f.Machine.configFile(), err)
@@ -173,8 +174,8 @@ func checkFounderAddress(ctx context.Context, self config.Node) error {
 	if _, err := netip.ParseAddr(host); err != nil {
 		found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // tryAddress reports the error
 		if len(found) > 0 && found[0].IsLoopback() {
-			return cli.Fail(cli.Refused, fmt.Errorf("%s resolves to %s, which other machines cannot reach", host, found[0].Unmap()),
-				fmt.Sprintf("write %s=ADDRESS with one of: %s", self.Name, ownAddresses()))
+			return cli.Refusef("%s resolves to %s, which other machines cannot reach", host, found[0].Unmap()).
+				WithHints(fmt.Sprintf("write %s=ADDRESS with one of: %s", self.Name, ownAddresses()))
 		}
 	}
 	err := tryAddress(ctx, self.Address)
@@ -213,8 +214,8 @@ func (f *founding) checkOthers(ctx context.Context) error {
 	}
 	node := f.config.Nodes[at]
 
-	return cli.Fail(cli.Refused, fmt.Errorf("%s already listens on %s, so it seems to be in a cluster; cssc init is for one node only",
-		node.Name, node.Addresses()[slices.Index(listens[at][:], true)]),
+	return cli.Refusef("%s already listens on %s, so it seems to be in a cluster; cssc init is for one node only", node.Name,
+		node.Addresses()[slices.Index(listens[at][:], true)]).WithHints(
 		fmt.Sprintf("to join that cluster, run on %s: cssc token; then run here the command that it prints", node.Name),
 		"if another program has that port, choose a different one: cssc init … --port PORT")
 }

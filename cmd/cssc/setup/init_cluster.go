@@ -28,8 +28,7 @@ type NewCluster struct {
 // ParseNewCluster reads the arguments of cssc init. The check of the resulting file finds the remaining mistakes.
 func ParseNewCluster(args, votingOnly []string, port uint16) (NewCluster, error) {
 	wrong := func(format string, values ...any) (NewCluster, error) {
-		return NewCluster{}, cli.Fail(cli.Usage, fmt.Errorf("init: "+format, values...),
-			"example: cssc init web n1=192.0.2.1 n2=192.0.2.2 n3=192.0.2.3")
+		return NewCluster{}, cli.Usagef("init: "+format, values...).WithHints("example: cssc init web n1=192.0.2.1 n2=192.0.2.2 n3=192.0.2.3")
 	}
 	switch {
 	case len(args) == 0 || strings.Contains(args[0], "="):
@@ -71,7 +70,7 @@ func ParseNewCluster(args, votingOnly []string, port uint16) (NewCluster, error)
 // WithTwoNode returns the cluster with the value of --two-node.
 func (c NewCluster) WithTwoNode(value string) (NewCluster, error) {
 	wrong := func(cause string, hints ...string) (NewCluster, error) {
-		return c, cli.Fail(cli.Usage, fmt.Errorf("init: --two-node %.40q: %s", value, cause), hints...)
+		return c, cli.Usagef("init: --two-node %.40q: %s", value, cause).WithHints(hints...)
 	}
 	switch {
 	case value != config.TwoNodeHold && value != config.TwoNodeAvailable && value != config.TwoNodeFence:
@@ -115,11 +114,11 @@ func (c NewCluster) founder(name levels.NodeID) (config.Node, error) {
 	self, isListed := c.node(name)
 	switch {
 	case !isListed:
-		return self, cli.Fail(cli.Refused, fmt.Errorf("this machine is called %s, and no listed node has that name", name),
-			fmt.Sprintf("list it as %s=ADDRESS, or rename it: hostnamectl set-hostname %s", name, likelyName(c.nodes)))
+		return self, cli.Refusef("this machine is called %s, and no listed node has that name", name).
+			WithHints(fmt.Sprintf("list it as %s=ADDRESS, or rename it: hostnamectl set-hostname %s", name, likelyName(c.nodes)))
 	case !self.Eligible:
-		return self, cli.Fail(cli.Refused, errors.New(string(name)+" is voting-only, so it cannot be the first master"),
-			"run this command on the first listed node that is not voting-only, and here the cssc join that it prints")
+		return self, cli.Refusef("%s is voting-only, so it cannot be the first master", name).
+			WithHints("run this command on the first listed node that is not voting-only, and here the cssc join that it prints")
 	default:
 		return self, nil
 	}
@@ -133,8 +132,7 @@ func (c NewCluster) checkFirst(name levels.NodeID) error {
 		return nil
 	}
 
-	return cli.Fail(cli.Refused,
-		fmt.Errorf("only the first listed node founds the cluster, which is %s, and this machine is %s", first, name),
+	return cli.Refusef("only the first listed node founds the cluster, which is %s, and this machine is %s", first, name).WithHints(
 		fmt.Sprintf("run this command on %s, and here the cssc join that it prints", first),
 		fmt.Sprintf("to found the cluster here instead, list %s first", name))
 }

@@ -152,8 +152,8 @@ func (e *enrollment) prepare(ctx context.Context, address string) error {
 	e.cluster = election.ClusterID(answer.Cluster)
 	e.isOwnCluster = e.cluster != 0 && e.cluster == e.before.cluster
 	if e.leavesCluster() && !e.flags.Force {
-		return cli.Fail(cli.Refused, errors.New(e.membership()+", and "+e.member+" is in another one"),
-			"to stop the services of this node and move it to that cluster, add --force: cssc join "+shell.Quote(address)+" --force …")
+		return cli.Refusef("%s, and %s is in another one", e.membership(), e.member).
+			WithHints("to stop the services of this node and move it to that cluster, add --force: cssc join " + shell.Quote(address) + " --force …")
 	}
 	if answer, err = e.fetchFile(ctx, answer.Cluster); err != nil {
 		return err
@@ -198,7 +198,7 @@ func (e *enrollment) checkFile(ctx context.Context, hash string) (err error) {
 		hasPort := e.before.status != nil && (len(e.before.status.Nodes) > 1 || isLast)
 		switch {
 		case errors.Is(err, errForeignAddress):
-			return cli.Fail(cli.Refused, fmt.Errorf("the cluster lists %s at %s, but %w", self.Name, self.Address, err),
+			return cli.Refusef("the cluster lists %s at %s, but %w", self.Name, self.Address, err).WithHints(
 				fmt.Sprintf("if this machine is %s, run on a member: cssc node remove %[1]s; cssc node add %[1]s=ADDRESS", self.Name),
 				"otherwise give it a name of its own: hostnamectl set-hostname NODE")
 		case errors.Is(err, errPortInUse) && !hasPort:
@@ -207,10 +207,10 @@ func (e *enrollment) checkFile(ctx context.Context, hash string) (err error) {
 	}
 	switch {
 	case err != nil:
-		return cli.Fail(cli.Refused, fmt.Errorf("this machine cannot run the configuration of the cluster: %w", err),
-			"correct that, and run the command again")
+		return cli.Refusef("this machine cannot run the configuration of the cluster: %w", err).
+			WithHints("correct that, and run the command again")
 	case e.config.ClusterOfOne():
-		return cli.Fail(cli.Refused, errors.New(e.member+" is alone"), fmt.Sprintf("run there: cssc node add %s=ADDRESS", e.before.name))
+		return cli.Refusef("%s is alone", e.member).WithHints(fmt.Sprintf("run there: cssc node add %s=ADDRESS", e.before.name))
 	case e.isOwnCluster:
 		return nil
 	default:
@@ -239,8 +239,8 @@ func (e *enrollment) checkHash(hash string) error {
 		return err
 	}
 
-	return cli.Fail(cli.Refused, fmt.Errorf("%s has other settings, although cssc.toml is the same", e.member),
-		"make "+dropIns+" as it is there, and run the command again")
+	return cli.Refusef("%s has other settings, although cssc.toml is the same", e.member).
+		WithHints("make " + dropIns + " as it is there, and run the command again")
 }
 
 // mustShutDown reports whether the machine may run services, or have a vote, outside the cluster that it joins.
@@ -329,7 +329,7 @@ func (e *enrollment) confirm(ctx context.Context, address string, plan []string)
 	case e.flags.Yes || e.flags.Force:
 		return nil
 	default:
-		return cli.Fail(cli.Refused, fmt.Errorf("%s is the master of a cluster of one, and the join would stop %s", e.before.name, stopped),
+		return cli.Refusef("%s is the master of a cluster of one, and the join would stop %s", e.before.name, stopped).WithHints(
 			"to stop that and join, add --yes: cssc join "+shell.Quote(address)+" --yes …",
 			"to keep it running, found the cluster on this machine instead: "+cli.InitUsage)
 	}

@@ -101,8 +101,8 @@ func (e *enrollment) fetchOnce(ctx context.Context, request []byte) (peerwire.Fi
 	}
 	switch _, port := nodeaddr.Split(e.member); {
 	case errors.Is(err, serfcmm.ErrNoAnswer):
-		return peerwire.FileResponse{}, cli.Fail(cli.Refused,
-			fmt.Errorf("%s %w, which is from another cluster or was replaced by cssc keys rotate", e.member, errWrongKey), TokenHint)
+		return peerwire.FileResponse{}, cli.Refusef("%s %w, which is from another cluster or was replaced by cssc keys rotate", e.member,
+			errWrongKey).WithHints(TokenHint)
 	case cli.IsAny(err, serfcmm.ErrUnreached, context.DeadlineExceeded):
 		return peerwire.FileResponse{}, cli.Fail(cli.Unreachable, fmt.Errorf("%s %w: %w", e.member, ErrNoAnswer, rootCause(err)),
 			"check on that node that it is in a cluster and has this address: cssc node list", firewallHint(port))
@@ -113,7 +113,7 @@ func (e *enrollment) fetchOnce(ctx context.Context, request []byte) (peerwire.Fi
 	case response.Refusal.Kind == peerwire.KindTryAgain:
 		return peerwire.FileResponse{}, fmt.Errorf("%s: %w", e.member, levels.ErrTryAgain)
 	default:
-		return peerwire.FileResponse{}, cli.Fail(cli.Refused, fmt.Errorf("%s: %s", e.member, response.Refusal.Text))
+		return peerwire.FileResponse{}, cli.Refusef("%s: %s", e.member, response.Refusal.Text)
 	}
 }
 
@@ -146,8 +146,7 @@ func (e *enrollment) checkListed(text []byte) error {
 		hints = []string{fmt.Sprintf("it has the address of %s; to give it that name: hostnamectl set-hostname %[1]s", likely)}
 	}
 
-	return cli.Fail(cli.Refused,
-		fmt.Errorf("this machine is called %s, and the cluster lists only: %s", name, diagnose.JoinNodes(listed, " ")), hints...)
+	return cli.Refusef("this machine is called %s, and the cluster lists only: %s", name, diagnose.JoinNodes(listed, " ")).WithHints(hints...)
 }
 
 // listedNodes returns the names and addresses of a file, or nothing if it is invalid.

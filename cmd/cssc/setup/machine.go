@@ -131,10 +131,10 @@ func (su *Setup) inspectMachine(ctx context.Context, what string) (s machineStat
 	switch s.service.LoadState {
 	case "loaded":
 	case "masked":
-		return s, nil, cli.Fail(cli.Refused, fmt.Errorf("%s: cssc-agent.service is masked", what), "systemctl unmask cssc-agent.service")
+		return s, nil, cli.Refusef("%s: cssc-agent.service is masked", what).WithHints("systemctl unmask cssc-agent.service")
 	default:
-		return s, nil, cli.Fail(cli.Refused, fmt.Errorf("%s: systemd cannot load cssc-agent.service: %s", what, s.service.LoadState),
-			"install the package cssc-agent; after make install, run: systemctl daemon-reload")
+		return s, nil, cli.Refusef("%s: systemd cannot load cssc-agent.service: %s", what, s.service.LoadState).
+			WithHints("install the package cssc-agent; after make install, run: systemctl daemon-reload")
 	}
 	if _, err := os.Stat(m.ConfigDir); err != nil {
 		return s, nil, cli.Fail(cli.Refused, cli.Prefixed(what, err), "create it: mkdir "+shell.Quote(m.ConfigDir))
@@ -148,7 +148,7 @@ func (su *Setup) inspectMachine(ctx context.Context, what string) (s machineStat
 		_ = lock.Close()
 	}
 	if syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil {
-		err = cli.Fail(cli.Refused, fmt.Errorf("%s: another cssc init or cssc join runs on this machine", what), "try again when it has ended")
+		err = cli.Refusef("%s: another cssc init or cssc join runs on this machine", what).WithHints("try again when it has ended")
 	} else if err = m.read(&s); err == nil && s.service.IsActive {
 		s.status, err = su.agentStatus(ctx)
 	}

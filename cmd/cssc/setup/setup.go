@@ -5,7 +5,6 @@ package setup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
@@ -44,5 +43,5 @@ func interruptible(ctx context.Context, what string, err error) error {
 }
 
 func notRoot(what, purpose string) error {
-	return cli.Fail(cli.Refused, fmt.Errorf("%s: only root can %s", what, purpose), "run it as root: sudo cssc "+what+" …")
+	return cli.Refusef("%s: only root can %s", what, purpose).WithHints("run it as root: sudo cssc " + what + " …")
 }

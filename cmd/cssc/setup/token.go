@@ -32,16 +32,16 @@ type Invitation struct {
 func (m Machine) Invitation() (Invitation, error) {
 	c, err := activeconfig.Load(m.RunDir, m.ConfigDir)
 	if err != nil {
-		return Invitation{}, cli.Fail(cli.Refused, fmt.Errorf("token: %w", err))
+		return Invitation{}, cli.Refusef("token: %w", err)
 	}
 	self, isListed := OwnEntry(&c)
 	switch {
 	case len(c.Nodes) == 0:
-		return Invitation{}, cli.Fail(cli.Refused, errors.New("token: this machine is not in a cluster"),
-			"run cssc token on a member, or found a cluster here: "+cli.InitUsage)
+		return Invitation{}, cli.Refusef("token: this machine is not in a cluster").
+			WithHints("run cssc token on a member, or found a cluster here: " + cli.InitUsage)
 	case c.ClusterOfOne() || !isListed:
-		return Invitation{}, cli.Fail(cli.Refused, errors.New("token: the cluster lists no other node, so none can join"),
-			"add one: cssc node add NODE=ADDRESS")
+		return Invitation{}, cli.Refusef("token: the cluster lists no other node, so none can join").
+			WithHints("add one: cssc node add NODE=ADDRESS")
 	}
 	host, port := nodeaddr.Split(self.Address)
 	invited := Invitation{Address: self.Address}
@@ -59,7 +59,7 @@ func (m Machine) Invitation() (Invitation, error) {
 	case errors.Is(err, fs.ErrPermission):
 		return Invitation{}, notRoot("token", "read the key of the cluster")
 	case err != nil:
-		return Invitation{}, cli.Fail(cli.Refused, fmt.Errorf("token: %w", err), "run cssc token on another member")
+		return Invitation{}, cli.Refusef("token: %w", err).WithHints("run cssc token on another member")
 	}
 	invited.Token = token.Token{Keys: keys, Port: port}.Text()
 	invited.Command += " --token " + invited.Token
@@ -76,14 +76,14 @@ func OwnEntry(c *config.Config) (config.Node, bool) {
 // file.
 func WriteNewKey(path string, force bool) error {
 	if _, err := os.Lstat(path); err == nil && !force {
-		return cli.Fail(cli.Refused, fmt.Errorf("generate a key: %s already exists", path),
+		return cli.Refusef("generate a key: %s already exists", path).WithHints(
 			"replace the key of a running cluster: cssc keys rotate",
 			"replace the file anyway: cssc keys generate --force; nodes with the old key are then locked out")
 	}
 	options := atomicfile.Options{Mode: 0o600, Durability: atomicfile.Whole, IsShared: true, KeepExisting: !force}
 	err := atomicfile.Write(path, []byte(keyring.Ring{keyring.NewKey()}.Text()), options)
 	if errors.Is(err, fs.ErrExist) {
-		return cli.Fail(cli.Refused, fmt.Errorf("generate a key: %s already exists", path))
+		return cli.Refusef("generate a key: %s already exists", path)
 	}
 	if err != nil {
 		return fmt.Errorf("generate a key: %w", err)

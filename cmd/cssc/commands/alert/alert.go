@@ -36,7 +36,7 @@ func Command(a *cli.App) *cobra.Command {
 func testAlert(ctx context.Context, a *cli.App, name string) error {
 	loaded, err := config.Load(names.ConfigDir)
 	if err != nil {
-		return cli.Fail(cli.Failed, fmt.Errorf("test alert %s: %w", name, err))
+		return cli.Failedf("test alert %s: %w", name, err)
 	}
 	alerts := loaded.Alerts
 	at := slices.Index(alertNames(alerts), name)
@@ -46,7 +46,7 @@ func testAlert(ctx context.Context, a *cli.App, name string) error {
 			hint = "configured alerts: " + strings.Join(alertNames(alerts), ", ")
 		}
 
-		return cli.Fail(cli.Usage, fmt.Errorf("test alert %q: no such alert", name), hint)
+		return cli.Usagef("test alert %q: no such alert", name).WithHints(hint)
 	}
 	status, err := a.Status(ctx)
 	if err != nil {
@@ -57,7 +57,7 @@ func testAlert(ctx context.Context, a *cli.App, name string) error {
 	action := alerts[at].Action
 	defer cli.BeginWait(ctx, "the end of "+action.Service()).End()
 	if err := runTestAlert(ctx, action, alert.TestNotice(a.Now(), status).Environment(name, status)); err != nil {
-		return cli.Fail(cli.Failed, fmt.Errorf("test alert %s: %w", name, err), "its output: journalctl -b -u "+shell.Quote(action.Service()))
+		return cli.Failedf("test alert %s: %w", name, err).WithHints("its output: journalctl -b -u " + shell.Quote(action.Service()))
 	}
 
 	return a.PrintResult(Document{Alert: name, Unit: action.Service()}, "alert %s succeeded\n", name)

@@ -3,7 +3,6 @@ package attach
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -50,8 +49,7 @@ func attachCommand(a *cli.App) *cobra.Command {
 				targets = append(targets, levels.ReadyTarget())
 			}
 			if len(targets) == 0 {
-				return cli.Fail(cli.Usage, fmt.Errorf("attach %s: a level is missing", args[0]),
-					"example: cssc attach "+shell.Quote(args[0])+" --init 3")
+				return cli.Usagef("attach %s: a level is missing", args[0]).WithHints("example: cssc attach " + shell.Quote(args[0]) + " --init 3")
 			}
 
 			return attachUnit(cmd.Context(), a, args[0], targets)
@@ -77,23 +75,22 @@ func attachRoles() []string {
 func roleTargets(word string, at []string) ([]levels.Target, error) {
 	if word == "" {
 		if len(at) > 0 {
-			return nil, cli.Fail(cli.Usage, fmt.Errorf("--level %s: --role is missing", strings.Join(at, ",")),
-				"for a role's level: --role master --level 3", "for a sequence's level: --init 3")
+			return nil, cli.Usagef("--level %s: --role is missing", strings.Join(at, ",")).WithHints(
+				"for a role's level: --role master --level 3",
+				"for a sequence's level: --init 3")
 		}
 
 		return nil, nil
 	}
 	role, err := levels.ParseRole(word)
 	if err != nil || role == levels.RoleNone {
-		return nil, cli.Fail(cli.Usage, fmt.Errorf("--role %s: no such role", word),
-			"the roles are: "+strings.Join(attachRoles(), ", "))
+		return nil, cli.Usagef("--role %s: no such role", word).WithHints("the roles are: " + strings.Join(attachRoles(), ", "))
 	}
 	if len(at) == 0 {
 		return []levels.Target{levels.PlainTarget(role.String())}, nil
 	}
 	if !role.Leads() {
-		return nil, cli.Fail(cli.Usage, fmt.Errorf("--role %s --level %s: %s has no levels", role, strings.Join(at, ","), role),
-			"omit --level")
+		return nil, cli.Usagef("--role %s --level %s: %s has no levels", role, strings.Join(at, ","), role).WithHints("omit --level")
 	}
 	targets := make([]levels.Target, 0, len(at))
 	for _, text := range at {

@@ -26,7 +26,7 @@ func detachCommand(a *cli.App) *cobra.Command {
 				return cli.Fail(cli.Unreachable, fmt.Errorf("detach %s: find its group: %w", args[0], err), "name it, as in: --group default")
 			}
 			if a.IsGroupNamed && owner.Group != a.Group {
-				return cli.Fail(cli.Refused, fmt.Errorf("detach %s: it is in %s", args[0], config.DescribeGroup(owner.Group)), "omit --group")
+				return cli.Refusef("detach %s: it is in %s", args[0], config.DescribeGroup(owner.Group)).WithHints("omit --group")
 			}
 			a := &owner
 			if err := cli.Await(ctx, awaitedReload, func(ctx context.Context) error { return a.Units.Detach(ctx, args[0]) }); err != nil {

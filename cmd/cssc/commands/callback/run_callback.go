@@ -71,7 +71,7 @@ func runCallbackCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			if len(args) == 0 {
-				return cli.Fail(cli.Usage, errors.New("run-callback: COMMAND is missing"), "usage: "+cmd.UseLine())
+				return cli.Usagef("run-callback: COMMAND is missing").WithHints("usage: " + cmd.UseLine())
 			}
 
 			return runCallbacks(cmd.Context(), a, options, wanted, args)
@@ -108,9 +108,8 @@ func runCallbackCommand(a *cli.App) *cobra.Command {
 
 func (o *runOptions) registrations() ([]dbusapi.Registration, error) {
 	if (o.primary == "") != (o.unit == "") {
-		return nil, cli.Fail(cli.Usage,
-			errors.New("run-callback: --primary and --unit need each other, because cssc must be able to end the primary"),
-			"example: --primary 3 --unit redis-server.service")
+		return nil, cli.Usagef("run-callback: --primary and --unit need each other, because cssc must be able to end the primary").
+			WithHints("example: --primary 3 --unit redis-server.service")
 	}
 	if o.unit != "" {
 		var err error
@@ -137,7 +136,7 @@ func (o *runOptions) registrations() ([]dbusapi.Registration, error) {
 		return nil, err
 	}
 	if len(positions) == 0 {
-		return nil, cli.Fail(cli.Usage, errors.New("run-callback: a level is missing"), "example: --init 3 --shut 7")
+		return nil, cli.Usagef("run-callback: a level is missing").WithHints("example: --init 3 --shut 7")
 	}
 
 	return lists.Map(positions, func(at levels.Position) dbusapi.Registration {

@@ -3,7 +3,6 @@ package checkpoint
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -94,8 +93,8 @@ func checkpointSetCommand(a *cli.App) *cobra.Command {
 		case err != nil:
 			return fmt.Errorf("read the checkpoint from standard input: %w", err)
 		case len(data) == 0: // as after a failure earlier in a pipeline
-			return cli.Fail(cli.Refused, errors.New("save the checkpoint: standard input is empty"),
-				"to delete it: cssc checkpoint delete "+shell.Quote(args[0]))
+			return cli.Refusef("save the checkpoint: standard input is empty").
+				WithHints("to delete it: cssc checkpoint delete " + shell.Quote(args[0]))
 		}
 		version, err := cli.Ask(cmd.Context(), a, cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) (uint64, error) {
 			return agent.SetCheckpoint(ctx, args[0], term, data)

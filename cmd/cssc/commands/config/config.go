@@ -4,7 +4,6 @@ package config
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -112,7 +111,7 @@ func withConfigEntry(a *cli.App, cmd *cobra.Command, args []string, defaultIndex
 	if len(args) > 0 {
 		var err error
 		if generation, err = strconv.ParseUint(args[0], 10, 64); err != nil || generation == 0 {
-			return cli.Fail(cli.Usage, fmt.Errorf("%s: %q is not the number of a generation", name, args[0]), "list them: cssc config history")
+			return cli.Usagef("%s: %q is not the number of a generation", name, args[0]).WithHints("list them: cssc config history")
 		}
 	}
 
@@ -152,10 +151,10 @@ func findGeneration(history levels.ConfigHistory, generation uint64, defaultInde
 		cause = fmt.Sprintf("the cluster keeps no generation %d; it has %d to %d", generation, oldest, entries[0].Generation)
 	}
 	if !history.Confirmed {
-		return levels.ConfigEntry{}, cli.Fail(cli.Refused, errors.New(cause), hint, unconfirmedWarning)
+		return levels.ConfigEntry{}, cli.Refusef("%s", cause).WithHints(hint, unconfirmedWarning)
 	}
 
-	return levels.ConfigEntry{}, cli.Fail(cli.Refused, errors.New(cause), hint)
+	return levels.ConfigEntry{}, cli.Refusef("%s", cause).WithHints(hint)
 }
 
 func showConfig(ctx context.Context, a *cli.App, agent *cli.Agent, history levels.ConfigHistory, entry levels.ConfigEntry) error {

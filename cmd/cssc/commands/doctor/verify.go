@@ -230,7 +230,7 @@ func loadConfig(ctx context.Context, path string) (config.Config, error) {
 	case err == nil && info.IsDir(), path == names.ConfigDir:
 		return loadUntilDone(ctx, path)
 	case err != nil:
-		return config.Config{}, cli.Fail(cli.Failed, fmt.Errorf("verify: %w", err))
+		return config.Config{}, cli.Failedf("verify: %w", err)
 	}
 
 	return loadFile(ctx, path)

@@ -275,9 +275,9 @@ func (s statement) acceptDataLoss(ctx context.Context) error {
 	})
 	switch {
 	case err != nil:
-		return cli.Fail(cli.Failed, fmt.Errorf("%s: %s has not become master: %w", what, s.status.Node, err), "to find the cause: cssc explain")
+		return cli.Failedf("%s: %s has not become master: %w", what, s.status.Node, err).WithHints("to find the cause: cssc explain")
 	case master != s.status.Node:
-		return cli.Fail(cli.Failed, fmt.Errorf("%s: %s has become master instead", what, master), "details: cssc status")
+		return cli.Failedf("%s: %s has become master instead", what, master).WithHints("details: cssc status")
 	}
 
 	return s.PrintResult(cli.ActionDocument{Action: "failover"}, "%s is master; details: cssc status\n", cli.Printable(string(master)))

@@ -2,7 +2,6 @@ package failover
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -83,15 +82,16 @@ func planMerge(status *levels.Status, isForced bool) (MergeDocument, error) {
 	isOwn := func(cluster levels.ClusterView) bool { return slices.Contains(cluster.Nodes, status.Node) }
 	switch {
 	case status.Election == diagnose.ElectionAway:
-		return document, cli.Fail(cli.Refused, errors.New("merge: this node has left the cluster"), "to rejoin: cssc start")
+		return document, cli.Refusef("merge: this node has left the cluster").WithHints("to rejoin: cssc start")
 	case !isSplit:
 		return document, nil
 	case diagnose.HasOtherKeys(status):
-		return document, cli.Fail(cli.Refused, errors.New("merge: the clusters have different keys"), split.Advice)
+		return document, cli.Refusef("merge: the clusters have different keys").WithHints(split.Advice)
 	case !slices.ContainsFunc(status.Clusters, isOwn):
-		return document, cli.Fail(cli.Refused, errors.New("merge: this node belongs to none of the clusters yet"), split.Advice)
+		return document, cli.Refusef("merge: this node belongs to none of the clusters yet").WithHints(split.Advice)
 	case !diagnose.IsKept(status) && !isForced:
-		return document, cli.Fail(cli.Refused, errors.New("merge: this node is not in the cluster that should be kept"), split.Advice,
+		return document, cli.Refusef("merge: this node is not in the cluster that should be kept").WithHints(
+			split.Advice,
 			"to keep the cluster of this node instead: cssc merge --force")
 	}
 	document.Changed = true

@@ -4,7 +4,6 @@ package fence
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -114,7 +113,7 @@ func listFenceDevices(ctx context.Context, a *cli.App, checksFirst bool) error {
 		}
 		switch isBroken := slices.ContainsFunc(devices, func(d DeviceDocument) bool { return !d.IsUsable() }); {
 		case checksFirst && len(devices) == 0:
-			return cli.Fail(cli.Failed, errors.New("no fence device was checked"), "add [[fence]] entries, see cssc.toml(5)")
+			return cli.Failedf("no fence device was checked").WithHints("add [[fence]] entries, see cssc.toml(5)")
 		case checksFirst && (isBroken || len(missing) > 0):
 			return cli.StatusError(cli.Failed)
 		default:
@@ -253,8 +252,9 @@ func printAttemptResult(a *cli.App, what string, attempt levels.FenceAttempt) er
 			}
 		}
 
-		return cli.Fail(cli.Failed, fmt.Errorf("%s %s%s", what, attempt.Outcome, cli.Optional(": ", attempt.Error)),
-			"the state of the devices: cssc fence list", "the output of the fence agents: journalctl -u 'cssc-fence-*'")
+		return cli.Failedf("%s %s%s", what, attempt.Outcome, cli.Optional(": ", attempt.Error)).WithHints(
+			"the state of the devices: cssc fence list",
+			"the output of the fence agents: journalctl -u 'cssc-fence-*'")
 	case attempt.Action == levels.FenceActionTest:
 		return a.PrintResult(attempt, "the wiring is correct: %s has lost its power and booted; to unlock it: cssc unlock %[1]s\n", node)
 	default:

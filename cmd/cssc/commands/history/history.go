@@ -3,7 +3,6 @@ package history
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -205,10 +204,10 @@ func (c runChoice) among(records []cli.Record) (cli.Record, error) {
 	}
 	switch {
 	case index < 0:
-		return cli.Record{}, cli.Fail(cli.Refused, fmt.Errorf("run %d: not in the history", c.run),
-			"available runs: cssc history -n 0"+cli.Optional(" ", c.node))
+		return cli.Record{}, cli.Refusef("run %d: not in the history", c.run).
+			WithHints("available runs: cssc history -n 0" + cli.Optional(" ", c.node))
 	case len(records) == 0:
-		return cli.Record{}, cli.Fail(cli.Refused, errors.New("history: no runs yet"))
+		return cli.Record{}, cli.Refusef("history: no runs yet")
 	default:
 		return records[index], nil
 	}

@@ -63,10 +63,9 @@ func (a installer) readToken(ctx context.Context, flags joinFlags) (token.Token,
 	}
 	switch {
 	case errors.Is(err, token.ErrVersion):
-		return parsed, cli.Fail(cli.Usage, fmt.Errorf("join: %w", err),
-			"install the version of the members here; they show it with: cssc version")
+		return parsed, cli.Usagef("join: %w", err).WithHints("install the version of the members here; they show it with: cssc version")
 	case err != nil:
-		return parsed, cli.Fail(cli.Usage, fmt.Errorf("join: %w", err), setup.TokenHint)
+		return parsed, cli.Usagef("join: %w", err).WithHints(setup.TokenHint)
 	default:
 		return parsed, nil
 	}

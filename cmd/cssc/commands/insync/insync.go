@@ -3,8 +3,6 @@ package insync
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -172,11 +170,11 @@ func inSyncDeleteCommand(a *cli.App) *cobra.Command {
 
 func confirmDeletion(ctx context.Context, a *cli.App, status *levels.Status, component string, yes bool) error {
 	if status.Master != status.Node {
-		return cli.Fail(cli.Refused, errors.New("delete the in-sync set: this node is not the master"), "to find the master: cssc status")
+		return cli.Refusef("delete the in-sync set: this node is not the master").WithHints("to find the master: cssc status")
 	}
 	if view := status.ReplicationOf(component); view != nil && slices.ContainsFunc(view.Replicas, levels.ReplicaView.IsReported) {
-		return cli.Fail(cli.Refused, fmt.Errorf("delete the in-sync set: %s still reports on its copies", cli.Printable(component)),
-			"stop the service on all nodes; its last report expires after 30 s: cssc insync list")
+		return cli.Refusef("delete the in-sync set: %s still reports on its copies", cli.Printable(component)).
+			WithHints("stop the service on all nodes; its last report expires after 30 s: cssc insync list")
 	}
 	plan := []string{"any node can be promoted, even if it lacks the data of " + component, "if the service still runs, stop it first"}
 

@@ -109,7 +109,7 @@ func (m *move) refuseOutside(ctx context.Context) error {
 		source := keepalived.Source{Node: string(self), Path: fileOf(&m.Reports[self].Outside[0])}
 		result, err := translate(ctx, m.App, func(base importer.Base) (importer.Result, error) { return keepalived.Translate(base, source) })
 		if err != nil {
-			return cli.Fail(cli.Refused, fmt.Errorf("%w; %w", cause, err), "translate a copy with cssc import keepalived, and pass that as FILE")
+			return cli.Refusef("%w; %w", cause, err).WithHints("translate a copy with cssc import keepalived, and pass that as FILE")
 		}
 		file = savedTranslation
 		text = result.Text
@@ -121,7 +121,7 @@ func (m *move) refuseOutside(ctx context.Context) error {
 	}
 	next, err := config.Check(names.ConfigDir, text)
 	if err != nil {
-		return cli.Fail(cli.Refused, fmt.Errorf("%s: %w", file, err))
+		return cli.Refusef("%s: %w", file, err)
 	}
 	holds := func(node levels.NodeID) bool {
 		return m.Reports[node].Holds(lists.Map(next.Merged().Addresses, planned))

@@ -241,7 +241,7 @@ func (d *drill) findTargets(ctx context.Context, status *levels.Status) error {
 		return len(holders(d.plan, reports, address.IP.Addr())) == 1
 	})
 	if err := checkAnswers(ctx, d.plan, reports); err != nil {
-		return cli.Fail(cli.Refused, fmt.Errorf("before the drill, %w", err))
+		return cli.Refusef("before the drill, %w", err)
 	}
 	if err := checkHooks(status, reports); err != nil {
 		d.ignoresHooks = true
@@ -450,7 +450,7 @@ func (d *drill) failure(ctx context.Context, cause error) error {
 	}
 	switch doc.MasterAfter {
 	case doc.Master:
-		return cli.Fail(cli.Failed, fmt.Errorf("%w; %s serves again", cause, doc.Master), hints...)
+		return cli.Failedf("%w; %s serves again", cause, doc.Master).WithHints(hints...)
 	case "":
 		return cli.Fail(cli.Attention, fmt.Errorf("%w; it is not confirmed that any node serves", cause), hints...)
 	default:

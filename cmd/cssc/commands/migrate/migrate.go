@@ -177,7 +177,7 @@ func (m *move) prepare(ctx context.Context) (plan []string, err error) {
 	case missing != nil:
 		return nil, missing
 	case m.flags.isBack:
-		return nil, cli.Fail(cli.Refused, errors.New("no node has a record of a move, so there is nothing to undo"))
+		return nil, cli.Refusef("no node has a record of a move, so there is nothing to undo")
 	default:
 		return m.prepareMove(ctx)
 	}
@@ -209,7 +209,7 @@ func (m *move) prepareMove(ctx context.Context) (lines []string, err error) {
 	if len(m.checks) == 0 {
 		plan.Probes = findProbes(ctx, plan, m.Reports)
 	} else if err := checkAnswers(ctx, plan, m.Reports); err != nil {
-		return nil, cli.Fail(cli.Refused, fmt.Errorf("before the move, %w", err))
+		return nil, cli.Refusef("before the move, %w", err)
 	}
 	markRemote(plan.Probes, askPeers(ctx, m.App, plan, m.Reports))
 	proof, err := m.planProof(ctx, plan, applied.Steps)
@@ -231,14 +231,14 @@ func (m *move) prepareMove(ctx context.Context) (lines []string, err error) {
 func (m *move) prepareResumed(ctx context.Context) ([]string, error) {
 	plan := m.command.Plan
 	if plan.Tool != m.Tool {
-		return nil, cli.Fail(cli.Refused, fmt.Errorf("this cluster has moved from %s", plan.Tool))
+		return nil, cli.Refusef("this cluster has moved from %s", plan.Tool)
 	}
 	if !m.flags.isBack && !m.command.IsBack {
 		return m.prepareRest(plan), nil
 	}
 	m.command.IsBack = true
 	if !m.flags.isBack {
-		m.failure = cli.Fail(cli.Failed, errors.New("an earlier command did not finish"), "to begin anew, repeat the command")
+		m.failure = cli.Failedf("an earlier command did not finish").WithHints("to begin anew, repeat the command")
 	}
 	if !m.flags.isBack || m.text == nil {
 		m.text = []byte(plan.Previous)
@@ -249,8 +249,8 @@ func (m *move) prepareResumed(ctx context.Context) ([]string, error) {
 		change := configure.Change{Action: "apply", Source: m.source, Text: withEmptyGroups(string(m.text), m.Current.GroupNames(), plan)}
 		back, err := config.Check(names.ConfigDir, string(m.text))
 		if err == nil && (len(back.Merged().Addresses) > 0 || !slices.Equal(nodeNames(&back), nodeNames(&m.Current))) {
-			return nil, cli.Fail(cli.Refused, fmt.Errorf("%s has addresses, or other nodes than the cluster", m.source),
-				"save the output of cssc config show, remove its addresses and services, and run: cssc "+m.name()+" --back FILE")
+			return nil, cli.Refusef("%s has addresses, or other nodes than the cluster", m.source).
+				WithHints("save the output of cssc config show, remove its addresses and services, and run: cssc " + m.name() + " --back FILE")
 		}
 		applied, err = m.planApply(ctx, change)
 		if err = cmp.Or(err, m.checkWayBack(ctx)); err != nil {

@@ -116,7 +116,7 @@ func promotedNodes(status []byte) map[string]string {
 func reviewPacemaker(ctx context.Context, m *move) error {
 	status, err := pacemakerStatus(ctx, m.App)
 	if err != nil {
-		return cli.Fail(cli.Refused, fmt.Errorf("ask Pacemaker for its status: %w", err), "run this on a node on which Pacemaker runs")
+		return cli.Refusef("ask Pacemaker for its status: %w", err).WithHints("run this on a node on which Pacemaker runs")
 	}
 	if err := checkPacemaker(status, listedNodes(m.Cluster)); err != nil {
 		return err

@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 
@@ -91,8 +90,8 @@ func checkPeers(ctx context.Context, a *cli.App, plan *migration.Plan, reports m
 			target, _ := netip.ParseAddrPort(hostPort(probe))
 			holder := nodeList(holders(plan, reports, target.Addr()))
 
-			return cli.Fail(cli.Failed, fmt.Errorf("%s has the address, but %s cannot connect to %s", holder, try.node, target),
-				"check the firewall and the switch port of "+holder)
+			return cli.Failedf("%s has the address, but %s cannot connect to %s", holder, try.node, target).
+				WithHints("check the firewall and the switch port of " + holder)
 		}
 	}
 

@@ -41,7 +41,7 @@ func nodeNames(c *config.Config) []levels.NodeID {
 }
 
 func refuse(hint, format string, args ...any) error {
-	return cli.Fail(cli.Refused, fmt.Errorf(format, args...), hint)
+	return cli.Refusef(format, args...).WithHints(hint)
 }
 
 func planned(address config.Address) migration.Address {
@@ -117,8 +117,9 @@ func (f *facts) checkOtherUnits(plan *migration.Plan) error {
 	}
 	for _, node := range f.Next.Nodes {
 		if report := f.Reports[node.Name]; node.Eligible && report != nil && !report.IsActive() && !f.IsForced {
-			return cli.Fail(cli.Refused, fmt.Errorf("%s runs %s, but the agent of %s finds no such unit to disable", first, unit, node.Name),
-				"start it there", "or stop and disable it there, and proceed with --force")
+			return cli.Refusef("%s runs %s, but the agent of %s finds no such unit to disable", first, unit, node.Name).WithHints(
+				"start it there",
+				"or stop and disable it there, and proceed with --force")
 		}
 	}
 

@@ -46,8 +46,8 @@ func (m *move) planProof(ctx context.Context, plan *migration.Plan, steps []leve
 			return nil, refuse("let it settle, and repeat the command", "%s has just moved an address", m.Tool)
 		}
 		if plan.NoFailover != "" && !m.flags.acceptsLosses {
-			return nil, cli.Fail(cli.Refused, errors.New("after the move, no node would take over from a lost master: "+plan.NoFailover),
-				append(remedies, acceptHint)...)
+			return nil, cli.Refusef("after the move, no node would take over from a lost master: %s", plan.NoFailover).
+				WithHints(append(remedies, acceptHint)...)
 		}
 	}
 	switch {
@@ -107,8 +107,8 @@ func (m *move) tryScripts(ctx context.Context) error {
 	if stopped := lists.Filter(plan.Nodes, func(node levels.NodeID) bool {
 		return before[node].IsActive() && m.Reports[node] != nil && !m.Reports[node].IsActive()
 	}); len(stopped) > 0 {
-		return cli.Fail(cli.Failed, fmt.Errorf("%s has stopped on %s when cssc ran the check scripts", m.Tool, nodeList(stopped)),
-			"find out why a script stops it; here they run beside "+m.Tool+"'s own runs, and outside its unit")
+		return cli.Failedf("%s has stopped on %s when cssc ran the check scripts", m.Tool, nodeList(stopped)).
+			WithHints("find out why a script stops it; here they run beside " + m.Tool + "'s own runs, and outside its unit")
 	}
 	if err == nil {
 		_, err = reviewApply(plan, before, tried.Steps, m.flags.force)
@@ -279,7 +279,7 @@ func isStoppedEverywhere(status *levels.Status) bool {
 func checkMaster(status *levels.Status) error {
 	switch verdict := diagnose.MasterVerdict(status); {
 	case verdict.Failure != "":
-		return cli.Fail(cli.Failed, errors.New(verdict.Failure), append(verdict.Hints, "details: cssc log")...)
+		return cli.Failedf("%s", verdict.Failure).WithHints(append(verdict.Hints, "details: cssc log")...)
 	case verdict.Pending != "":
 		return errors.New("the time ran out while waiting for " + verdict.Pending)
 	default:
@@ -348,7 +348,7 @@ func (m *move) prove(ctx context.Context) error {
 	case m.flags.acceptsLosses:
 		m.noFailover = err.Error()
 	default:
-		return cli.Fail(cli.Failed, fmt.Errorf("%s%w", noFailoverText, err), "fix that on the node or in the file", acceptHint)
+		return cli.Failedf("%s%w", noFailoverText, err).WithHints("fix that on the node or in the file", acceptHint)
 	}
 
 	return nil

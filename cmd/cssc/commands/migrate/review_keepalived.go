@@ -40,8 +40,8 @@ func reviewKeepalivedBack(ctx context.Context, m *move) error {
 		err = errors.New(file + " has none of them")
 	}
 	if err != nil && ctx.Err() == nil {
-		return cli.Fail(cli.Refused, fmt.Errorf("keepalived may not take the addresses back: %w", err),
-			"restore its configuration on all nodes, or proceed with --force")
+		return cli.Refusef("keepalived may not take the addresses back: %w", err).
+			WithHints("restore its configuration on all nodes, or proceed with --force")
 	}
 
 	return err
@@ -111,7 +111,7 @@ func (m *move) reviewSources(sources []keepalived.Source) error {
 			m.warnings = append(m.warnings, plaintext.ForTerminal(
 				fmt.Sprintf("%sthe file is not compared with the keepalived.conf of %s: %s", levels.PlanWarning, source.Node, problem)))
 		case !m.flags.acceptsLosses:
-			return cli.Fail(cli.Refused, fmt.Errorf("the keepalived.conf of %s is unknown: %s", source.Node, problem),
+			return cli.Refusef("the keepalived.conf of %s is unknown: %s", source.Node, problem).WithHints(
 				"copy each node's file here, save the output of cssc import keepalived NODE=FILE NODE=FILE, and pass it as FILE",
 				"or proceed with --accept-losses")
 		}
@@ -128,8 +128,9 @@ func (m *move) useTranslation(result importer.Result, source string) error {
 		m.PrintErrorf("%s", result.Brief())
 	}
 	if !result.IsComplete() && !m.flags.acceptsLosses {
-		return cli.Fail(cli.Refused, errors.New("a part of "+source+" would be lost"),
-			"save and complete the output of cssc import "+m.Tool+", and pass it as FILE", "or proceed with --accept-losses")
+		return cli.Refusef("a part of %s would be lost", source).WithHints(
+			"save and complete the output of cssc import "+m.Tool+", and pass it as FILE",
+			"or proceed with --accept-losses")
 	}
 
 	return nil

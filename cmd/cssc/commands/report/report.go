@@ -107,7 +107,7 @@ func (a reporter) report(ctx context.Context, options reportOptions, path string
 	}
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return cli.Fail(cli.Refused, fmt.Errorf("report: %s already exists", path), "choose another name: cssc report FILE")
+		return cli.Refusef("report: %s already exists", path).WithHints("choose another name: cssc report FILE")
 	}
 	if err != nil {
 		return fmt.Errorf("report: %w", err)

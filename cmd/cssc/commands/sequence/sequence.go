@@ -68,7 +68,7 @@ func resolveCommand(
 		RunE: func(cmd *cobra.Command, args []string) error {
 			sequence, err := levels.ParseSequence(cli.FirstArgument(args))
 			if err != nil && len(args) > 0 {
-				return cli.Fail(cli.Usage, fmt.Errorf("sequence %q: no such sequence", args[0]), "the sequences are: "+cli.OneOf(sequenceNames()))
+				return cli.Usagef("sequence %q: no such sequence", args[0]).WithHints("the sequences are: " + cli.OneOf(sequenceNames()))
 			}
 
 			return a.WithAgent(cmd.Context(), cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) error {

@@ -236,16 +236,16 @@ func (c serviceControl) findNodes(ctx context.Context, agent *cli.Agent) (nodes,
 	case len(nodes) > 0:
 		return nodes, away, nil
 	case !isKnown && c.IsGroupNamed:
-		return nil, nil, cli.Fail(cli.Refused, fmt.Errorf("%w in %s", errNoService, config.DescribeGroup(c.Group)), "omit --group")
+		return nil, nil, cli.Refusef("%w in %s", errNoService, config.DescribeGroup(c.Group)).WithHints("omit --group")
 	case !isKnown:
 		return nil, nil, cli.Fail(cli.Refused, errNoService, "list the services: cssc service list")
 	case len(away) > 0:
 		return nil, nil, cli.Fail(cli.Unreachable, fmt.Errorf("%s cannot be reached", diagnose.JoinNodes(away, ", ")),
 			"find out why: cssc explain")
 	case c.only != "":
-		return nil, nil, cli.Fail(cli.Refused, fmt.Errorf("it does not run on %.80q", c.only), "see where it runs: cssc service list")
+		return nil, nil, cli.Refusef("it does not run on %.80q", c.only).WithHints("see where it runs: cssc service list")
 	default:
-		return nil, nil, cli.Fail(cli.Refused, errors.New("no reachable node has its role now"), "find out why: cssc explain")
+		return nil, nil, cli.Refusef("no reachable node has its role now").WithHints("find out why: cssc explain")
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/signal"
 	"syscall"
@@ -131,7 +130,7 @@ func (n *node) verdict() error {
 		n.fail("none of the program's callbacks was called")
 	}
 	if n.failure != nil {
-		return cli.Fail(cli.Failed, fmt.Errorf("simulate: %w", n.failure))
+		return cli.Failedf("simulate: %w", n.failure)
 	}
 	n.app.Say("all calls have succeeded")
 

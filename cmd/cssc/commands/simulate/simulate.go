@@ -101,9 +101,8 @@ func parseTarget(role, levelText string) (levels.Target, error) {
 func refuseMember(files ...string) error {
 	for _, file := range files {
 		if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) {
-			return cli.Fail(cli.Refused,
-				fmt.Errorf("simulate: this machine belongs to a cluster (see %s), and the program's promote and demote would be real", file),
-				"test on another machine, or if the program touches nothing that the cluster uses: cssc simulate --force …")
+			return cli.Refusef("simulate: this machine belongs to a cluster (see %s), and the program's promote and demote would be real",
+				file).WithHints("test on another machine, or if the program touches nothing that the cluster uses: cssc simulate --force …")
 		}
 	}
 
@@ -121,9 +120,8 @@ func checkProgram(name string) error {
 		return cli.Usagef("simulate: %w", err)
 	}
 	if _, err = unix.Getxattr(path, "security.capability", nil); err == nil || info.Mode()&(fs.ModeSetuid|fs.ModeSetgid) != 0 {
-		return cli.Fail(cli.Refused,
-			fmt.Errorf("simulate: %s is set-user-ID, set-group-ID or has capabilities, so it may ignore the private bus", path),
-			"test a plain copy of the program, and run cssc simulate as the user that the program needs")
+		return cli.Refusef("simulate: %s is set-user-ID, set-group-ID or has capabilities, so it may ignore the private bus", path).
+			WithHints("test a plain copy of the program, and run cssc simulate as the user that the program needs")
 	}
 
 	return nil

@@ -120,8 +120,9 @@ func explainUnit(ctx context.Context, a *cli.App, status *levels.Status, name st
 
 		return nil
 	case unit == name:
-		return cli.Fail(cli.Refused, fmt.Errorf("unit %q: belongs to no level of this node", name),
-			"list the services: cssc service list", "add it: cssc service add "+shell.Quote(name))
+		return cli.Refusef("unit %q: belongs to no level of this node", name).WithHints(
+			"list the services: cssc service list",
+			"add it: cssc service add "+shell.Quote(name))
 	default:
 		return notNode
 	}

@@ -3,7 +3,6 @@ package witness
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"strings"
 
@@ -105,10 +104,9 @@ func inviteWitness(name levels.NodeID, id string) (witnessInvitation, error) {
 	c, err := activeconfig.Load(names.RunDir, names.ConfigDir)
 	switch {
 	case err != nil:
-		return witnessInvitation{}, cli.Fail(cli.Refused, fmt.Errorf("witness token: %w", err))
+		return witnessInvitation{}, cli.Refusef("witness token: %w", err)
 	case id == "" && !c.Witness.IsListed():
-		return witnessInvitation{}, cli.Fail(cli.Refused, errors.New("witness token: the cluster has no witness"),
-			"add one: cssc witness add NAME=ADDRESS")
+		return witnessInvitation{}, cli.Refusef("witness token: the cluster has no witness").WithHints("add one: cssc witness add NAME=ADDRESS")
 	case id == "":
 		name = c.Witness.Name
 		id = c.Witness.ID
@@ -116,10 +114,10 @@ func inviteWitness(name levels.NodeID, id string) (witnessInvitation, error) {
 	ring, err := keyring.Load(c.Security.Keyring)
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return witnessInvitation{}, cli.Fail(cli.Refused, errors.New("witness token: only root can read the key of the cluster"),
-			"run: sudo cssc witness token")
+		return witnessInvitation{}, cli.Refusef("witness token: only root can read the key of the cluster").
+			WithHints("run: sudo cssc witness token")
 	case err != nil:
-		return witnessInvitation{}, cli.Fail(cli.Refused, fmt.Errorf("witness token: %w", err), "run cssc witness token on another node")
+		return witnessInvitation{}, cli.Refusef("witness token: %w", err).WithHints("run cssc witness token on another node")
 	}
 	secret := witness.DeriveKeys(ring, election.NodeID(name), id).Secrets[0]
 	text := witness.Token{Credential: secret.Credential(), ID: id, Cluster: c.Levels.Cluster}.Text()

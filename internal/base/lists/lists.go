@@ -34,6 +34,11 @@ func Without[List ~[]T, T any](list List, matches func(T) bool) List {
 	return slices.DeleteFunc(slices.Clone(list), matches)
 }
 
+// Except returns a copy of the list without the elements that equal unwanted. The result is nil only if the list is.
+func Except[T comparable](list []T, unwanted T) []T {
+	return Without(list, func(element T) bool { return element == unwanted })
+}
+
 // Head returns the first elements, at most limit of them. It does not copy them.
 func Head[List ~[]T, T any](list List, limit int) List { return list[:min(len(list), limit)] }
 

@@ -23,6 +23,9 @@ func TestOperationsKeepTheOrderAndTheirArgument(t *testing.T) {
 	if got := lists.Without(numbers, isEven); !slices.Equal(got, []int{3, 1}) {
 		t.Errorf("Without = %v", got)
 	}
+	if got := lists.Except([]int{3, 1, 3}, 3); !slices.Equal(got, []int{1}) {
+		t.Errorf("Except = %v", got)
+	}
 	if short, all := lists.Head(numbers, 1), lists.Head(numbers, 9); !slices.Equal(short, []int{3}) || !slices.Equal(all, numbers) {
 		t.Errorf("Head = %v and %v", short, all)
 	}

@@ -119,14 +119,14 @@ func (a Address) Unit() string {
 // address counts as if it had a unit of its own.
 func ChangedAddresses(now, next Config) (removed []string, moved []Address) {
 	for _, a := range now.Addresses {
-		i := slices.IndexFunc(next.Addresses, func(b Address) bool { return a.IP.Addr() == b.IP.Addr() })
+		b, isListed := lists.Find(next.Addresses, func(b Address) bool { return a.IP.Addr() == b.IP.Addr() })
 		switch {
-		case i < 0 || next.Addresses[i].Target.Group != a.Target.Group && !a.Fallback && !next.Addresses[i].Fallback:
+		case !isListed || b.Target.Group != a.Target.Group && !a.Fallback && !b.Fallback:
 			removed = append(removed, addressunit.Name(a.IP.Addr()))
-		case next.Addresses[i].IP != a.IP || next.Addresses[i].Interface != a.Interface,
-			next.Addresses[i].Label != a.Label || next.Addresses[i].MAC != a.MAC,
-			next.Addresses[i].Target.Group != a.Target.Group, a.Fallback && !next.Addresses[i].Fallback:
-			moved = append(moved, next.Addresses[i])
+		case b.IP != a.IP || b.Interface != a.Interface,
+			b.Label != a.Label || b.MAC != a.MAC,
+			b.Target.Group != a.Target.Group, a.Fallback && !b.Fallback:
+			moved = append(moved, b)
 		}
 	}
 

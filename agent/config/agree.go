@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -105,7 +104,7 @@ func agreementHash(c *Config) (hash, fingerprint string) {
 	var marks strings.Builder
 	for _, s := range settings(c) {
 		if !s.unset {
-			_, _ = io.WriteString(sum, fmt.Sprintf("%s %q\n", s.name, s.value))
+			_, _ = fmt.Fprintf(sum, "%s %q\n", s.name, s.value)
 		}
 		mark := sha256.Sum256([]byte(s.value))
 		marks.WriteString(base64.RawURLEncoding.EncodeToString(mark[:])[:fingerprintChars])

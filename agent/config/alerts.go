@@ -30,9 +30,7 @@ func (r *reader) alert(t *table) {
 	readAlertAction(t, &entry.Action)
 	readAlertFilter(t, &entry.Filter)
 	switch {
-	case !isNamed:
-	case len(entry.Name) > maxAlertName:
-		t.problem("name", "it has %d characters, limit %d", len(entry.Name), maxAlertName)
+	case !isNamed || !t.limitLength(entry.Name, maxAlertName):
 	case slices.ContainsFunc(r.config.Alerts, func(other Alert) bool { return other.Name == entry.Name }):
 		t.problem("name", "alert %q is listed twice; rename one", entry.Name)
 	case slices.ContainsFunc(r.config.Alerts, func(other Alert) bool { return other.Service() == entry.Service() }):

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
 )
@@ -69,6 +70,21 @@ type Config struct {
 
 // ClusterOfOne reports whether the cluster has only this node.
 func (c Config) ClusterOfOne() bool { return len(c.Nodes) <= 1 }
+
+// EligibleNodes returns the nodes that may take a role, in the order of preference.
+func (c Config) EligibleNodes() []Node {
+	return lists.Filter(c.Nodes, func(node Node) bool { return node.Eligible })
+}
+
+// Voters returns the nodes that have a vote, and then the witness.
+func (c Config) Voters() []Node {
+	return lists.Filter(c.NodesAndWitness(), func(node Node) bool { return node.Vote })
+}
+
+// NamesOf returns the names of the nodes.
+func NamesOf(nodes []Node) []levels.NodeID {
+	return lists.Map(nodes, func(node Node) levels.NodeID { return node.Name })
+}
 
 // WithVoters adds the nodes of an earlier configuration that still vote, because removing a node
 // from the file does not remove its vote. A configuration without a node table stays a cluster of

@@ -1,10 +1,8 @@
 package config
 
-import "github.com/cssc-ha/cssc/internal/base/lists"
-
 // CanFailOver reports whether more than one node may be master.
 func (c Config) CanFailOver() bool {
-	return lists.Count(c.Nodes, func(node Node) bool { return node.Eligible }) > 1
+	return len(c.EligibleNodes()) > 1
 }
 
 // InfersRequireStopped reports whether require_stopped follows from the master's disks and resources, because no file sets it.

@@ -167,7 +167,7 @@ func (c Config) portCheck(name string, of Address) HealthCheck {
 	check.Network = of.IP
 	check.ARPRate = c.ARPRate()
 	check.Rise = 1
-	eligible := lists.Count(c.Nodes, func(n Node) bool { return n.Eligible })
+	eligible := len(c.EligibleNodes())
 	check.Interval = max(time.Duration(eligible)*portShare, portInterval)
 	check.Ignored = lists.Map(c.Addresses, func(a Address) netip.Addr { return a.IP.Addr() })
 
@@ -207,9 +207,7 @@ func (r *reader) healthCheck(t *table) {
 	entry := defaultCheck(t.checkKind())
 	t.require("name", `every [[check]] needs one, like name = "web"`)
 	isNamed := r.name(t, "name", &entry.Name)
-	if len(entry.Name) > maxCheckName {
-		t.problem("name", "it has %d characters, limit %d", len(entry.Name), maxCheckName)
-	}
+	t.limitLength(entry.Name, maxCheckName)
 	t.checkTarget(&entry)
 	t.checkUnit(&entry)
 	t.checkWeight(&entry)

@@ -143,18 +143,19 @@ func digest(paths, texts []string) string {
 // replaces the text of cssc.toml.
 func readFiles(dir string, main *string) (paths, texts []string, problems []Problem) {
 	candidates := []string{filepath.Join(dir, mainFile)}
-	entries, err := os.ReadDir(filepath.Join(dir, names.DropInName)) // sorted by name
+	dropIns := filepath.Join(dir, names.DropInName)
+	entries, err := os.ReadDir(dropIns) // sorted by name
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		problems = append(problems, Problem{File: filepath.Join(dir, names.DropInName), Text: "cannot be read: " + causeText(err)})
+		problems = append(problems, Problem{File: dropIns, Text: "cannot be read: " + causeText(err)})
 	}
 	for _, entry := range entries {
 		if strings.HasSuffix(entry.Name(), ".toml") && !strings.HasPrefix(entry.Name(), ".") {
-			candidates = append(candidates, filepath.Join(dir, names.DropInName, entry.Name()))
+			candidates = append(candidates, filepath.Join(dropIns, entry.Name()))
 		}
 	}
 	if len(candidates) > 1+maxFiles {
 		text := fmt.Sprintf("contains more than %d files", maxFiles)
-		problems = append(problems, Problem{File: filepath.Join(dir, names.DropInName), Text: text})
+		problems = append(problems, Problem{File: dropIns, Text: text})
 		candidates = candidates[:1]
 	}
 	compat := lists.Map(upgrade.CompatFiles(), func(name string) string { return filepath.Join(dir, name) })

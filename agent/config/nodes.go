@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
-	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
@@ -105,7 +104,7 @@ func (r *reader) checkNodes() {
 	if len(nodes) > election.MaxNodes {
 		r.relation(r.nodes[nodes[election.MaxNodes].Name], "node", "%d nodes are listed, at most %d are allowed", len(nodes), election.MaxNodes)
 	}
-	if !slices.ContainsFunc(nodes, func(n Node) bool { return n.Eligible }) {
+	if len(r.config.EligibleNodes()) == 0 {
 		r.relation(r.nodes[nodes[0].Name], "node", "no node is eligible, so there could never be a master; remove one eligible = false")
 	}
 	if !slices.ContainsFunc(nodes, func(n Node) bool { return n.Vote }) {
@@ -114,7 +113,7 @@ func (r *reader) checkNodes() {
 	if len(nodes) > 1 {
 		r.checkCluster(nodes)
 		r.checkNetworks(nodes)
-		r.checkVoters(r.config.NodesAndWitness())
+		r.checkVoters()
 	}
 }
 
@@ -140,8 +139,8 @@ func (r *reader) checkCluster(nodes []Node) {
 }
 
 // checkVoters warns about numbers of voters that tolerate fewer failures than expected.
-func (r *reader) checkVoters(nodes []Node) {
-	voters := lists.Without(nodes, func(n Node) bool { return !n.Vote })
+func (r *reader) checkVoters() {
+	voters := r.config.Voters()
 	count := len(voters)
 	switch {
 	case count == 0, count == 2 && r.config.Mastership.TwoNode != TwoNodeHold:

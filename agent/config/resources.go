@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
 	"github.com/cssc-ha/cssc/internal/upgrade"
@@ -62,7 +61,7 @@ func (r Resource) IsOfAllNodes() bool { return r.Role() == RoleAll }
 // InstanceOf returns the resource as this node runs it.
 func (c Config) InstanceOf(r Resource) Resource {
 	if r.IsOfAllNodes() {
-		eligible := lists.Filter(c.Nodes, func(node Node) bool { return node.Eligible })
+		eligible := c.EligibleNodes()
 		r.Instance = max(0, nodeIndex(eligible, c.Levels.Node))
 		r.Instances = max(1, len(eligible))
 	}
@@ -95,7 +94,8 @@ func RemovedResources(now, next Config) []string {
 // resource reads one [[resource]] entry.
 func (r *reader) resource(t *table) {
 	entry := Resource{Target: levels.RoleTarget(levels.RoleMaster, 0)}
-	valid := r.resourceName(t, &entry.Name)
+	t.require("name", `every [[resource]] needs one, which becomes part of its units`)
+	valid := r.name(t, "name", &entry.Name) && t.limitLength(entry.Name, maxResourceName)
 	t.require("agent", `every [[resource]] needs one, like agent = "ocf:heartbeat:Filesystem"`)
 	if t.text("agent", &entry.Agent) && !agentPattern.MatchString(entry.Agent) {
 		t.problem("agent", "%q is not the name of a resource agent; want ocf:provider:type, like %q", entry.Agent, "ocf:heartbeat:Filesystem")
@@ -130,21 +130,6 @@ func (r *reader) resource(t *table) {
 
 // agentPattern matches the names of OCF agents. They are parts of a path.
 var agentPattern = regexp.MustCompile(`^ocf:[A-Za-z0-9_][A-Za-z0-9_.-]*:[A-Za-z0-9_][A-Za-z0-9_.-]*$`)
-
-// resourceName reads a name that needs no escape in a unit name.
-func (r *reader) resourceName(t *table, into *string) bool {
-	t.require("name", `every [[resource]] needs one, which becomes part of its units`)
-	if !r.name(t, "name", into) {
-		return false
-	}
-	if len(*into) > maxResourceName {
-		t.problem("name", "it has %d characters, limit %d", len(*into), maxResourceName)
-
-		return false
-	}
-
-	return true
-}
 
 // parameters reads the parameters of an agent. All values become text, as an agent receives them.
 func (r *reader) parameters(t *table, entry *Resource) {

@@ -172,7 +172,7 @@ func (r Resource) Redactor() *strings.Replacer {
 // because any may contain a password, as mount options do. It finds each line of a value by itself, so text can be passed line by line.
 func (r Resource) OutputRedactor() *strings.Replacer {
 	labels := map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(r.Parameters)) {
+	for _, name := range sortedKeys(r.Parameters) {
 		for _, line := range secretLines(r.Parameters[name]) {
 			if r.IsSecret(name) {
 				labels[line] = hiddenValue

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -41,7 +40,7 @@ func validChoices(candidates []string) string {
 func (r *reader) tablesWith(key string) (headers []string) {
 	root := &table{source: &source{}, reader: r.again(), children: map[string]func(*table){}}
 	root.reader.root(root)
-	for _, header := range slices.Backward(slices.Sorted(maps.Keys(root.children))) {
+	for _, header := range slices.Backward(sortedKeys(root.children)) {
 		empty := &table{source: root.source, reader: root.reader}
 		root.children[header](empty)
 		if slices.Contains(empty.known, key) {

@@ -106,6 +106,15 @@ func (t *table) check(key string, err error) {
 	}
 }
 
+// limitLength reports a name that is longer than the limit, and returns whether it fits.
+func (t *table) limitLength(name string, limit int) bool {
+	if len(name) > limit {
+		t.problem("name", "it has %d characters, limit %d", len(name), limit)
+	}
+
+	return len(name) <= limit
+}
+
 // position returns the position of a key, as a problem without a text.
 func (t *table) position(key string) Problem { return t.source.at(tomltext.KeyPath(t.path, key), "") }
 

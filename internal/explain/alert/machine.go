@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -116,7 +117,7 @@ func Restore(state State, isSameBoot bool) *Machine {
 // State returns the state to save. It is valid until the next call of the machine.
 func (m *Machine) State() State {
 	state := m.state
-	state.Conditions = slices.DeleteFunc(slices.Clone(state.Conditions), func(c *condition) bool {
+	state.Conditions = lists.Without(state.Conditions, func(c *condition) bool {
 		return !c.IsActive && c.Standby == nil && !c.IsOwed
 	})
 

@@ -1,9 +1,7 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -86,13 +84,8 @@ func targetText(targets []levels.Target) string {
 	if len(targets) == 1 {
 		return "level " + targets[0].String()
 	}
-	words := lists.Map(targets[:min(len(targets), most)], levels.Target.String)
-	text := "levels " + strings.Join(words, ", ")
-	if more := len(targets) - most; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
 
-	return text
+	return "levels " + JoinFirst(lists.Map(targets, levels.Target.String), most)
 }
 
 func advise(format string, args ...any) levels.Problem {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -27,6 +28,11 @@ func good(about, text string, do ...string) Reason { return Reason{About: about,
 
 func bad(about string, kind levels.ProblemKind, text string, do ...string) Reason {
 	return Reason{About: about, Bad: true, Kind: kind, Text: text, Do: do}
+}
+
+// reasonsOf turns problems into bad reasons, without their commands.
+func reasonsOf(about string, problems []levels.Problem) []Reason {
+	return lists.Map(problems, func(problem levels.Problem) Reason { return bad(about, problem.Kind, problem.Text) })
 }
 
 // Explainer explains the nodes of a status at one moment.
@@ -66,30 +72,21 @@ func (e Explainer) Node(status *levels.Status, node levels.NodeView) []Reason {
 	if node.Self {
 		list = append(list, runReasons(status)...)
 	}
-	list = append(list, e.roleReason(status, node), masterReason(status))
-	list = append(list, pauseReasons(status)...)
-	list = append(list, e.holderReasons(status)...)
-	list = append(list, e.fitnessReasons(status, node)...)
-	list = append(list, serviceReasons(status, node)...)
-	list = append(list, voteReason(status, node)...)
-	list = append(list, startOrderReason(status, node)...)
+	list = slices.Concat(list, []Reason{e.roleReason(status, node), masterReason(status)}, pauseReasons(status), e.holderReasons(status),
+		e.fitnessReasons(status, node), serviceReasons(status, node), voteReason(status, node), startOrderReason(status, node))
 	if HasSeveralVoters(status) {
 		list = append(list, e.quorumReason(status))
 	}
 	if witness := Witness(status); node.Self && witness.Problem.Kind != "" {
 		list = append(list, bad("voter", witness.Problem.Kind, witness.Problem.Text))
 	}
-	list = append(list, successionReason(status)...)
-	list = append(list, networkReasons(status, node)...)
-	list = append(list, StandbyDefects(node)...)
-	list = append(list, configurationReasons(status, node)...)
+	list = slices.Concat(list, successionReason(status), networkReasons(status, node), StandbyDefects(node),
+		configurationReasons(status, node))
 	if node.Self {
-		for _, problem := range ownProblems(status) {
-			list = append(list, bad("problem", problem.Kind, problem.Text))
-		}
+		list = append(list, reasonsOf("problem", ownProblems(status))...)
 	}
 	for i := range list {
-		list[i].Do = slices.DeleteFunc(list[i].Do, func(step string) bool { return step == "" })
+		list[i].Do = lists.Except(list[i].Do, "")
 	}
 
 	return list

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -44,18 +45,8 @@ func serviceReasons(status *levels.Status, node levels.NodeView) []Reason {
 	if !node.Self || status.Election == ElectionAway {
 		return nil
 	}
-	var list []Reason
-	for _, problem := range stoppedProblems(status) {
-		list = append(list, bad("services", problem.Kind, problem.Text))
-	}
-	for _, problem := range fitnessProblems(status) {
-		if problem.Node != node.Node {
-			list = append(list, bad("fitness", problem.Kind, problem.Text))
-		}
-	}
-	for _, problem := range failoverProblems(status) {
-		list = append(list, bad("failover", problem.Kind, problem.Text))
-	}
+	ofOthers := lists.Filter(fitnessProblems(status), func(problem levels.Problem) bool { return problem.Node != node.Node })
 
-	return list
+	return slices.Concat(reasonsOf("services", stoppedProblems(status)), reasonsOf("fitness", ofOthers),
+		reasonsOf("failover", failoverProblems(status)))
 }

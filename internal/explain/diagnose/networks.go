@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -28,7 +29,7 @@ func NetworkFaults(status *levels.Status) (list []string) {
 	}
 	for _, network := range slices.Sorted(maps.Keys(silent)) {
 		paths := silent[network]
-		involved := slices.DeleteFunc(slices.Clone(status.Nodes), func(n levels.NodeView) bool {
+		involved := lists.Without(status.Nodes, func(n levels.NodeView) bool {
 			return !slices.ContainsFunc(paths, func(p silentPath) bool { return p.has(n.Node) })
 		})
 		text := fmt.Sprintf("network %d %s; another network carries the traffic", network, describePaths(involved, network, paths))
@@ -75,14 +76,7 @@ func describePaths(involved []levels.NodeView, network int, paths []silentPath) 
 	}
 }
 
-// someNodes names the first nodes and counts the rest.
-func someNodes(nodes []levels.NodeID) string {
-	if more := len(nodes) - maxNamedNodes; more > 0 {
-		return fmt.Sprintf("%s and %d more", JoinNodes(nodes[:maxNamedNodes], ", "), more)
-	}
-
-	return JoinNodes(nodes, ", ")
-}
+func someNodes(nodes []levels.NodeID) string { return JoinFirst(nodes, maxNamedNodes) }
 
 // networkReasons describes each network of a live node that has several.
 func networkReasons(status *levels.Status, node levels.NodeView) []Reason {

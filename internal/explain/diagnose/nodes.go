@@ -88,6 +88,15 @@ func NodeNames(nodes []levels.NodeView, matches func(levels.NodeView) bool) []le
 // JoinNodes joins node names with a separator.
 func JoinNodes(nodes []levels.NodeID, separator string) string { return lists.Join(nodes, separator) }
 
+// JoinFirst joins at most limit names with commas, and counts the others, as in "n1, n2 and 3 more".
+func JoinFirst[Name ~string](names []Name, limit int) string {
+	if more := len(names) - limit; more > 0 {
+		return fmt.Sprintf("%s and %d more", lists.Join(names[:limit], ", "), more)
+	}
+
+	return lists.Join(names, ", ")
+}
+
 // FindNode returns the node with the name, or the zero value.
 func FindNode(nodes []levels.NodeView, name levels.NodeID) levels.NodeView {
 	found, _ := lists.Find(nodes, func(node levels.NodeView) bool { return node.Node == name })

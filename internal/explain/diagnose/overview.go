@@ -41,7 +41,7 @@ func NodesToAsk(here *levels.Status) []levels.NodeID {
 	nodes := slices.SortedStableFunc(slices.Values(here.Nodes), func(a, b levels.NodeView) int { return cmp.Compare(rank(a), rank(b)) })
 	names := NodeNames(nodes, func(node levels.NodeView) bool { return node.Alive && !node.Self && !node.Witness })
 
-	return names[:min(len(names), maxAsked)]
+	return lists.Head(names, maxAsked)
 }
 
 // NewOverview merges the status of this node with those of the nodes to ask. A node that is missing in others is taken to
@@ -78,7 +78,7 @@ func NewOverview(here *levels.Status, others map[levels.NodeID]*levels.Status) O
 
 // Join appends the overview of other groups. The checks of the node are in that of the default group.
 func Join(o, other Overview) Overview {
-	other.Checks = slices.DeleteFunc(slices.Clone(other.Checks), func(check NodeCheck) bool { return check.IsOfNode })
+	other.Checks = lists.Without(other.Checks, func(check NodeCheck) bool { return check.IsOfNode })
 
 	return Overview{
 		Services: slices.Concat(o.Services, other.Services), Checks: slices.Concat(o.Checks, other.Checks),
@@ -129,10 +129,7 @@ func (o *Overview) addUnknown(here *levels.Status, node levels.NodeView) {
 // addNowhere adds the services and checks of this node that are listed for no node. Unless isComplete, a node that is not
 // in the overview may run them.
 func (o *Overview) addNowhere(here *levels.Status, isComplete bool) {
-	listed := map[string]bool{}
-	for _, service := range o.Services {
-		listed[service.Name] = true
-	}
+	listed := lists.Set(o.Services, func(service levels.ServiceView) string { return service.Name })
 	for _, service := range here.Services {
 		role, notRole := levels.ParseRole(service.Target.Group)
 		if listed[service.Name] || notRole == nil && !role.Leads() {

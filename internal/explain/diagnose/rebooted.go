@@ -39,7 +39,7 @@ func ReturnVerdict(status *levels.Status, awaited []string) Verdict {
 	}
 	judged := *status
 	judged.ClientProbes = nil
-	judged.Checks = slices.DeleteFunc(slices.Clone(status.Checks), func(c levels.CheckView) bool { return !slices.Contains(awaited, c.Name) })
+	judged.Checks = lists.Without(status.Checks, func(c levels.CheckView) bool { return !slices.Contains(awaited, c.Name) })
 	verdicts := []Verdict{ServiceVerdict(&judged, func(unit string) bool { // a check is idle while its unit is down
 		return slices.Contains(awaited, unit) ||
 			unit != "" && slices.ContainsFunc(judged.Checks, func(c levels.CheckView) bool { return c.Unit == unit })

@@ -64,11 +64,7 @@ func splitReason(split Split) Reason {
 // clusterText returns a text such as "n1 (master) with n3" or "n2, n4 (no master)".
 func clusterText(cluster levels.ClusterView) string {
 	const named = 5
-	others := slices.DeleteFunc(slices.Clone(cluster.Nodes), func(node levels.NodeID) bool { return node == cluster.Master })
-	names := JoinNodes(others[:min(len(others), named)], ", ")
-	if more := len(others) - named; more > 0 {
-		names += fmt.Sprintf(" and %d more", more)
-	}
+	names := JoinFirst(lists.Except(cluster.Nodes, cluster.Master), named)
 	switch {
 	case cluster.Master == "":
 		return names + " (no master)"
@@ -93,7 +89,7 @@ func Leader(cluster levels.ClusterView) levels.NodeID {
 func NodesToMerge(clusters []levels.ClusterView) []levels.NodeID {
 	var nodes []levels.NodeID
 	for _, cluster := range clusters {
-		nodes = append(nodes, slices.DeleteFunc(slices.Clone(cluster.Nodes), func(node levels.NodeID) bool { return node == cluster.Master })...)
+		nodes = append(nodes, lists.Except(cluster.Nodes, cluster.Master)...)
 		if cluster.Master != "" {
 			nodes = append(nodes, cluster.Master)
 		}

@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -12,7 +11,7 @@ import (
 
 // Agents returns the nodes without the witness, which answers no request.
 func Agents(status *levels.Status) []levels.NodeView {
-	return slices.DeleteFunc(slices.Clone(status.Nodes), func(node levels.NodeView) bool { return node.Witness })
+	return lists.Without(status.Nodes, func(node levels.NodeView) bool { return node.Witness })
 }
 
 // Witness returns the witness, or the zero value.

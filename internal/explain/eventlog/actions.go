@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
@@ -85,7 +86,7 @@ func operationText(node levels.NodeID, operation levels.OperationView) string {
 func OfConfiguration(generation uint64, by, reason string, changes []string) levels.LogEntry {
 	const named = 2
 	var subjects []string
-	for _, change := range changes[:min(len(changes), named)] {
+	for _, change := range lists.Head(changes, named) {
 		subject, _, _ := strings.Cut(change, ": ")
 		subjects = append(subjects, subject)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/base/async"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/move/scriptenv"
 )
@@ -105,7 +106,7 @@ func checkScript(ctx context.Context, check config.HealthCheck, groups *scriptGr
 	cmd.Args = append([]string{"sh", "-c", fmt.Sprintf(`umask %03o; exec "$@"`, scriptenv.Umask), "sh", cmd.Path}, cmd.Args[1:]...)
 	cmd.Path = "/bin/sh"
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGTERM
-	cmd.Env = scriptenv.With(slices.DeleteFunc(cmd.Env, func(variable string) bool { return variable == commandLanguage })...)
+	cmd.Env = scriptenv.With(lists.Except(cmd.Env, commandLanguage)...)
 	if err := groups.start(ctx, check.Name, cmd); err != nil {
 		return fmt.Errorf("cannot run %s as %s: %w", check.Command[0], check.User, err)
 	}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // mount is a line of mountinfo.
@@ -167,7 +169,7 @@ func withoutCovers(mounts []mount, minor int) (rest []mount) {
 		isCover[m.ID] = !isOf(m, minor) && (isCover[m.Parent] || hidesParent)
 	}
 
-	return slices.DeleteFunc(slices.Clone(mounts), func(m mount) bool { return isCover[m.ID] })
+	return lists.Without(mounts, func(m mount) bool { return isCover[m.ID] })
 }
 
 // writeBack syncs the file system through any namespace that has it, and reports whether there was one.

@@ -75,7 +75,7 @@ func (s *session) requireMaster() error {
 // choosePeer fills in the other node if there is only one.
 func (s *session) choosePeer(c *config) error {
 	others := slices.Sorted(maps.Keys(replicated.HostsOf(s.status)))
-	others = slices.DeleteFunc(others, func(node string) bool { return node == string(s.status.Node) })
+	others = lists.Except(others, string(s.status.Node))
 	switch {
 	case len(others) == 0:
 		return errors.New("the cluster has no other eligible node; add one with: cssc node add")

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/cssc-ha/cssc/internal/base/atomicfile"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/internal/wire/activeconfig"
@@ -172,7 +173,7 @@ func (d *newDisk) prepare(ctx context.Context, r *resource) error {
 // checkFirst refuses a second origin of the same disk.
 func (s *session) checkFirst(ctx context.Context, c *config) error {
 	members, err := s.client.InSync(ctx, c.Name.component())
-	if err == nil && slices.ContainsFunc(members, func(member levels.NodeID) bool { return member != s.status.Node }) {
+	if err == nil && len(lists.Except(members, s.status.Node)) > 0 {
 		err = fmt.Errorf("the cluster already has a disk %s; see: cssc insync list", c.Name)
 	}
 

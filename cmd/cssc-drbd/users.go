@@ -82,7 +82,7 @@ func send(signal unix.Signal, pids ...int) {
 // describeProcesses returns a text like "bash (PID 712), less (PID 730)".
 func describeProcesses(pids []int) string {
 	const shown = 4
-	list := lists.Map(pids[:min(len(pids), shown)], func(pid int) string {
+	list := lists.Map(lists.Head(pids, shown), func(pid int) string {
 		name, _ := os.ReadFile(processPath(pid) + "/comm") // it may have exited
 
 		return fmt.Sprintf("%s (PID %d)", strings.TrimSpace(string(name)), pid)

@@ -5,13 +5,13 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -64,7 +64,7 @@ func (s *setup) adopt(ctx context.Context, where *location, isMoved bool) error 
 	if err != nil {
 		return err
 	}
-	others := slices.DeleteFunc(s.members(), func(member levels.NodeID) bool { return member == self })
+	others := lists.Except(s.members(), self)
 	if _, err = s.client.RemoveInSync(ctx, component, s.status.Term, others...); len(others) > 0 && err != nil {
 		return fmt.Errorf("remove the standbys from the in-sync set: %w", err)
 	}

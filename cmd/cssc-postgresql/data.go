@@ -113,9 +113,11 @@ func parsePosition(timeline, lsn string) replica.Position {
 	return replica.Position{Timeline: uint32(number), LSN: parseLSN(lsn)}
 }
 
+// halfBits is the size of each of the two numbers in the text of an LSN.
+const halfBits = 32
+
 // parseLSN returns 0, which is no valid position, for a null value.
 func parseLSN(text string) replica.LSN {
-	const halfBits = 32
 	var high, low uint32
 	if _, err := fmt.Sscanf(text, "%X/%X", &high, &low); err != nil {
 		return 0
@@ -212,8 +214,6 @@ func (i *installation) endOfLog(ctx context.Context, checkpoint replica.Position
 }
 
 func (i *installation) dumpLog(ctx context.Context, from replica.Position, args ...string) *exec.Cmd {
-	const halfBits = 32
-
 	return i.tool(ctx, "pg_waldump", append(args, "--path", i.path("pg_wal"), fmt.Sprint("--timeline=", from.Timeline),
 		fmt.Sprintf("--start=%X/%X", from.LSN>>halfBits, uint32(from.LSN)))...)
 }

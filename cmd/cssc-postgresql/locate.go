@@ -8,12 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/replicated"
 )
 
@@ -47,7 +47,7 @@ func (l *location) findDebianCluster(root string) (path string, version int, err
 		return "", 0, fmt.Errorf("%w: no file matches %s, and no unit sets PGDATA; install PostgreSQL, or give --data-directory",
 			errNoServer, pattern)
 	}
-	candidates := slices.DeleteFunc(slices.Clone(found), func(path string) bool {
+	candidates := lists.Without(found, func(path string) bool {
 		text, _ := os.ReadFile(filepath.Join(filepath.Dir(path), "start.conf"))
 
 		return len(found) > 1 && !regexp.MustCompile(`(?m)^\s*disabled`).Match(text)

@@ -267,7 +267,6 @@ func (s *server) readSource(ctx context.Context, node string, source *replica.So
 
 // segmentStart returns the first position of a log file, from the last 16 digits of its name. It is 0 for invalid input.
 func segmentStart(name, size string) replica.LSN {
-	const halfBits = 32
 	number, err := strconv.ParseUint(name, 16, 64)
 	bytes, sizeErr := strconv.ParseUint(size, 10, 64)
 	if err != nil || sizeErr != nil {

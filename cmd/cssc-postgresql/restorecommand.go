@@ -147,7 +147,6 @@ func (s *server) fetchArchived(ctx context.Context, name string) (content []byte
 
 // archiveContinuesLog reports whether the archive's version of the standby's last file begins with all that the standby has of it.
 func (s *server) archiveContinuesLog(ctx context.Context) bool {
-	const halfBits = 32
 	local, received, _ := s.localPosition(ctx)
 	c, _ := s.control(ctx) // there is no size then
 	size, _ := strconv.ParseUint(c["Bytes per WAL segment"], 10, 64)

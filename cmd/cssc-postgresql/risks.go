@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/profile"
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -110,7 +111,7 @@ func (s *server) checkRisks(ctx context.Context) error {
 }
 
 func joinNotes(notes ...string) string {
-	return strings.Join(slices.DeleteFunc(notes, func(note string) bool { return note == "" }), "; ")
+	return strings.Join(lists.Except(notes, ""), "; ")
 }
 
 // primaryLosses says what a change of master costs besides commits. The plan of a switchover repeats each warning.

@@ -18,6 +18,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc-postgresql/replica"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/replicated"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -110,7 +111,7 @@ func (s *setup) initialize(ctx context.Context, where *location, settings shared
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(members, func(member levels.NodeID) bool { return member != self }) {
+	if len(lists.Except(members, self)) > 0 {
 		return errors.New("the cluster already runs PostgreSQL; to add a standby, run cssc-postgresql token here and join there")
 	}
 	if err = errors.Join(i.checkTLS(ctx), i.checkStoppable(ctx)); err != nil {

@@ -38,7 +38,7 @@ func (t *transport) addFlags(flags *pflag.FlagSet) {
 func (t *transport) requiresTLS() bool { return t.SSLMode != "" && t.SSLMode != sslDisable }
 
 func (t *transport) files() []string {
-	return slices.DeleteFunc([]string{t.SSLRootCert, t.SSLCert, t.SSLKey}, func(path string) bool { return path == "" })
+	return lists.Except([]string{t.SSLRootCert, t.SSLCert, t.SSLKey}, "")
 }
 
 func (t *transport) validate() error {

@@ -136,7 +136,7 @@ func (l *leader) written(task Action, hasFailed bool, now time.Duration) {
 func (m *Machine) lead() {
 	if m.leader.term != m.view.Term {
 		m.leader = leader{term: m.view.Term, since: m.now, committedAt: m.now, hasBarrier: m.leader.hasBarrier}
-		m.leader.formerMembers = slices.DeleteFunc(slices.Clone(m.view.Members), func(name string) bool { return name == m.view.Self })
+		m.leader.formerMembers = lists.Except(m.view.Members, m.view.Self)
 		m.follower = follower{}
 		m.handover.holdUntil = 0
 	}

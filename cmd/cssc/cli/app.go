@@ -157,6 +157,11 @@ func (a *App) Status(ctx context.Context) (*levels.Status, error) {
 	return Ask(ctx, a, CallTimeout, func(ctx context.Context, agent *Agent) (*levels.Status, error) { return agent.Status(ctx) })
 }
 
+// NodeStatus asks the agent for the status of a node.
+func (a *App) NodeStatus(ctx context.Context, node levels.NodeID) (*levels.Status, error) {
+	return Ask(ctx, a, CallTimeout, func(ctx context.Context, agent *Agent) (*levels.Status, error) { return StatusOfNode(ctx, agent, node) })
+}
+
 // Width returns the columns of the terminal; 0 without one.
 func (a *App) Width() int {
 	columns, _ := a.Size()

@@ -45,11 +45,18 @@ func CompleteFixed(words ...string) cobra.CompletionFunc {
 	return CompleteListed(func() []string { return words })
 }
 
+// CompleteWith offers what list returns at the time of the completion.
+func CompleteWith(list func(*cobra.Command) []Completion) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
+		return CompleteFrom(list(cmd), begun)
+	}
+}
+
 // CompleteListed offers the words that list returns at the time of the completion.
 func CompleteListed(list func() []string) cobra.CompletionFunc {
-	return func(_ *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		return CompleteFrom(lists.Map(list(), func(word string) Completion { return Completion{Word: word} }), begun)
-	}
+	return CompleteWith(func(*cobra.Command) []Completion {
+		return lists.Map(list(), func(word string) Completion { return Completion{Word: word} })
+	})
 }
 
 // CompleteFirst completes only the first argument.

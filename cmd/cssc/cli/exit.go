@@ -60,7 +60,7 @@ func Misuse(cmd *cobra.Command, text string, hints ...string) error {
 		text = name + ": " + text
 	}
 
-	return Usagef("%s", text).WithHints(hints...)
+	return Fail(Usage, errors.New(text), hints...)
 }
 
 // HasStatus reports whether the error is an ExitError, or wraps one.

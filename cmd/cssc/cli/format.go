@@ -22,7 +22,7 @@ func OneOf(words []string) string {
 }
 
 // Printable removes what a terminal would take for a command.
-func Printable(text string) string { return plaintext.ForTerminal(text) }
+func Printable[Text ~string](text Text) string { return plaintext.ForTerminal(string(text)) }
 
 // ClockText formats a time of a record for a table.
 func ClockText(at string) string { return LocalTime(at, time.DateTime) }
@@ -109,7 +109,8 @@ func YesNo(value bool) string {
 
 // Quoted formats a value of a plain line: "-" if it is empty, in quotation marks if it is not a
 // single word.
-func Quoted(value string) string {
+func Quoted[Text ~string](text Text) string {
+	value := string(text)
 	if value == "" {
 		return "-"
 	}
@@ -153,4 +154,4 @@ func (p Painter) Dim(words string) string { return p.With("2", words) }
 func (p Painter) Strong(words string) string { return p.With("1", words) }
 
 // Name formats the name of a node.
-func (p Painter) Name(node levels.NodeID) string { return p.Strong(Printable(string(node))) }
+func (p Painter) Name(node levels.NodeID) string { return p.Strong(Printable(node)) }

@@ -97,6 +97,9 @@ type Grid struct {
 	Notes []string
 }
 
+// NewGrid returns a grid with these columns and no rows.
+func NewGrid(header ...string) *Grid { return &Grid{Header: header} }
+
 // Add appends a row.
 func (g *Grid) Add(cells ...string) { g.Rows = append(g.Rows, cells) }
 

@@ -19,6 +19,13 @@ import (
 // AsksFirst reports whether the user must confirm a plan. yes is the value of --yes.
 func (a *App) AsksFirst(yes bool) bool { return !yes && a.TerminalIn && a.TerminalOut && !a.AsJSON }
 
+// PrintUnasked prints a plan that no question shows. A JSON document has the plan in a field.
+func (a *App) PrintUnasked(yes bool, plan []string) {
+	if !a.AsksFirst(yes) && !a.AsJSON {
+		a.Printf("%s", a.PlanText("", plan))
+	}
+}
+
 // AddPlanFlag adds --plan, see [App.ConfirmCurrentPlan].
 func AddPlanFlag(cmd *cobra.Command, id *string) {
 	cmd.Flags().StringVar(id, "plan", "", "refuse unless the plan still has this `ID` of --dry-run --json")

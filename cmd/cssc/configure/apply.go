@@ -175,9 +175,7 @@ func (c changer) carryOut(ctx context.Context, p *plannedChange) error {
 	if !document.Changed {
 		return p.follower.reportUnchanged(ctx, document, c.flags.NoWait)
 	}
-	if !c.AsksFirst(c.flags.Yes) && !c.AsJSON {
-		c.Printf("%s", c.PlanText("", shownSteps(c.App, p)))
-	}
+	c.PrintUnasked(c.flags.Yes, shownSteps(c.App, p))
 	if err := c.ConfirmPlan(ctx, c.flags.Yes, p.Action+" "+p.Source, document.Plan); err != nil {
 		return err
 	}

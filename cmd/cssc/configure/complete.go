@@ -28,29 +28,27 @@ func ConfigHistory(ctx context.Context, a *cli.App) (levels.ConfigHistory, error
 
 // CompleteGeneration offers the generations that the cluster keeps.
 func CompleteGeneration(a *cli.App) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		return cli.CompleteFrom(lists.Map(knownGenerations(cmd.Context(), a), func(entry levels.ConfigEntry) cli.Completion {
+	return cli.CompleteWith(func(cmd *cobra.Command) []cli.Completion {
+		return lists.Map(knownGenerations(cmd.Context(), a), func(entry levels.ConfigEntry) cli.Completion {
 			return cli.Completion{Word: cli.Decimal(entry.Generation), About: cmp.Or(entry.Reason, strings.Join(entry.Changes, "; "), entry.By)}
-		}), begun)
-	}
+		})
+	})
 }
 
 // CompleteNames offers the names in an array of tables of the agreed text.
 func CompleteNames(a *cli.App, array string, namesOf func(tomltext.Entry) []string) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
+	return cli.CompleteWith(func(cmd *cobra.Command) []cli.Completion {
 		var list []cli.Completion
-		if entries := knownGenerations(cmd.Context(), a); len(entries) > 0 {
-			if text, err := tomltext.Parse(entries[0].Text); err == nil {
-				for _, entry := range text.Entries(array) {
-					for _, name := range namesOf(entry) {
-						list = append(list, cli.Completion{Word: name, About: edit.RoleOf(entry)})
-					}
+		if generations := knownGenerations(cmd.Context(), a); len(generations) > 0 {
+			for _, entry := range edit.EntriesOf(generations[0].Text, array) {
+				for _, name := range namesOf(entry) {
+					list = append(list, cli.Completion{Word: name, About: edit.RoleOf(entry)})
 				}
 			}
 		}
 
-		return cli.CompleteFrom(slices.CompactFunc(list, func(a, b cli.Completion) bool { return a.Word == b.Word }), begun)
-	}
+		return slices.CompactFunc(list, func(a, b cli.Completion) bool { return a.Word == b.Word })
+	})
 }
 
 func knownGenerations(ctx context.Context, a *cli.App) []levels.ConfigEntry {

@@ -121,7 +121,7 @@ func ntpdUnit(c *config.Config) string {
 // ntpdNotes applies where a lease has an end, and no hook has the name ntpd yet. ntpd waits for a pause in the renewals of all addresses.
 func ntpdNotes(c *config.Config, unit string) []string {
 	all := c.Merged()
-	voters := lists.Count(c.NodesAndWitness(), func(node config.Node) bool { return node.Vote })
+	voters := len(c.Voters())
 	isOfVice := func(a config.Address) bool { return a.Target.Group == levels.RoleVice.String() }
 	isCure := func(hook config.Hook) bool {
 		return hook.Name == "ntpd"

@@ -23,13 +23,8 @@ func (c changer) awaitRotation(ctx context.Context, p *plannedChange) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, cli.KeysTimeout)
 	defer cancel()
-	read := func(ctx context.Context) (*levels.Status, error) {
-		return cli.Ask(ctx, c.App, cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) (*levels.Status, error) {
-			return agent.Status(ctx)
-		})
-	}
 	warning := "it is not known whether the keys are rotated; see: cssc status"
-	_ = cli.PollStatus(ctx, "the rotation of the keys", read, func(status *levels.Status) bool { // the warning describes a failure
+	_ = cli.PollStatus(ctx, "the rotation of the keys", c.Status, func(status *levels.Status) bool { // the warning describes a failure
 		at := slices.IndexFunc(status.Diagnosis, func(problem levels.Problem) bool { return problem.Kind == levels.ProblemKeysIncomplete })
 		warning = ""
 		if at >= 0 {

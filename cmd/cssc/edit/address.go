@@ -120,7 +120,7 @@ func addressEdit(action string, ips []netip.Addr) Edit {
 			if len(ips) == 1 {
 				subject = prefixIn(entries[0], ips[0]).String()
 			}
-			roles := slices.Compact(slices.Sorted(slices.Values(lists.Map(entries, RoleOf))))
+			roles := lists.Union(lists.Map(entries, RoleOf))
 			group := cli.Optional(" of group ", groupOf(entries[0]))
 
 			return fmt.Sprintf("%s%s %s the %s%s", subject, more, follows, strings.Join(roles, " or the "), group)
@@ -325,9 +325,9 @@ func listSettings(entry tomltext.Entry, changes ...tomltext.Field) tomltext.Entr
 
 // putInList moves an address from the found list to one with the wanted settings.
 func putInList(text *tomltext.Document, found []int, prefix netip.Prefix, wanted tomltext.Entry, isWanted func(tomltext.Entry) bool) error {
-	if len(found) > 0 && isWanted(text.Entries(AddressArray)[found[0]]) {
-		ips := AddressesOf(text.Entries(AddressArray)[found[0]])
-		if prefixIn(text.Entries(AddressArray)[found[0]], prefix.Addr()) != prefix {
+	if entries := text.Entries(AddressArray); len(found) > 0 && isWanted(entries[found[0]]) {
+		ips := AddressesOf(entries[found[0]])
+		if prefixIn(entries[found[0]], prefix.Addr()) != prefix {
 			ips[slices.IndexFunc(ips, func(one string) bool { return addressOf(one) == prefix.Addr() })] = prefix.String()
 		}
 

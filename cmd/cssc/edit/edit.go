@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -92,9 +91,7 @@ func (e Edit) IsUnfinished(status *levels.Status) bool {
 
 // Outcome describes the subject in the edited text.
 func (e Edit) Outcome(text *tomltext.Document) string {
-	entries := text.Entries(e.array)
-
-	return e.outcome(lists.Map(findEntries(text, e.array, e.isSubject), func(i int) tomltext.Entry { return entries[i] }))
+	return e.outcome(lists.Filter(text.Entries(e.array), e.isSubject))
 }
 
 // Wrap adds the command to an error.
@@ -155,7 +152,7 @@ func unknownAddresses(ips []netip.Addr) func(*tomltext.Document) []string {
 // unusualLengths names the first address whose length is neither that of its network on this node nor that of a single host.
 func unusualLengths(all []addressOptions) func(*tomltext.Document) []string {
 	return func(*tomltext.Document) []string {
-		for o := range slices.Values(all) {
+		for _, o := range all {
 			if local, err := o.localNetwork(); err == nil && o.bits >= 0 && o.bits != local.Bits() && o.bits != o.ip.BitLen() {
 				return []string{fmt.Sprintf("%s/%d has another length than its network on this node, %s; without a length it gets /%d",
 					o.ip, o.bits, local.Masked(), local.Bits())}

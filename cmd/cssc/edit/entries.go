@@ -21,6 +21,21 @@ func findEntries(text *tomltext.Document, array string, matches func(tomltext.En
 	return indexes
 }
 
+// EntriesOf returns the entries of an array. An invalid text has none; the agent reports it.
+func EntriesOf(text, array string) []tomltext.Entry {
+	document, err := tomltext.Parse(text)
+	if err != nil {
+		return nil
+	}
+
+	return document.Entries(array)
+}
+
+// hasValue matches the entries whose key has the value.
+func hasValue(key, value string) func(tomltext.Entry) bool {
+	return func(entry tomltext.Entry) bool { return entry[key] == value }
+}
+
 func removeEntries(text *tomltext.Document, array string, indexes []int) error {
 	for _, index := range slices.Backward(indexes) {
 		if err := text.Remove(array, index); err != nil {

@@ -74,7 +74,7 @@ func groupEdit(action, name string) (Edit, error) {
 	}
 
 	return Edit{
-		Action: action, Subject: name, array: groupKey, isSubject: func(entry tomltext.Entry) bool { return entry["name"] == name },
+		Action: action, Subject: name, array: groupKey, isSubject: hasValue("name", name),
 		outcome: func(entries []tomltext.Entry) string {
 			if len(entries) == 0 {
 				return "group " + name + " is removed from the cluster"
@@ -126,12 +126,7 @@ func GroupsOf(text string, subjects []string) (groups []string) {
 }
 
 func groupsOf(text, array string, matches func(tomltext.Entry) bool) []string {
-	document, err := tomltext.Parse(text)
-	if err != nil { // the agent reports it
-		return nil
-	}
-
-	return lists.Map(lists.Filter(document.Entries(array), matches), groupOf)
+	return lists.Map(lists.Filter(EntriesOf(text, array), matches), groupOf)
 }
 
 // adopt gives the group of a new service to the [[component]] of its unit, and to its checks that name none.

@@ -69,7 +69,7 @@ func checkNotAvailable(status *levels.Status) error {
 
 func nodeEdit(action, name string) Edit {
 	return Edit{
-		Action: action, Subject: name, array: nodeArray, isSubject: func(entry tomltext.Entry) bool { return entry["name"] == name },
+		Action: action, Subject: name, array: nodeArray, isSubject: hasValue("name", name),
 		outcome: func(entries []tomltext.Entry) string {
 			if len(entries) == 0 {
 				return name + " is removed from the cluster; if that machine stays in use, run there: " + cli.ResetCommand
@@ -175,7 +175,7 @@ func VoterWarnings(status *levels.Status, voters []levels.NodeID) []string {
 func RemoveNode(name levels.NodeID, keepsKeys bool) Edit {
 	e := nodeEdit("node remove", string(name))
 	e.KeepsKeys = keepsKeys
-	prefers := func(group tomltext.Entry) bool { return group["prefer"] == string(name) }
+	prefers := hasValue("prefer", string(name))
 	e.notes = func(text *tomltext.Document) []string {
 		return append(unknownSubject(e)(text), lists.FilterMap(text.Entries(groupKey), func(group tomltext.Entry) (string, bool) {
 			return fmt.Sprintf("group %s will prefer no node; to choose one: cssc group add %[1]s --prefer NODE", group["name"]), prefers(group)
@@ -185,7 +185,7 @@ func RemoveNode(name levels.NodeID, keepsKeys bool) Edit {
 		if witness, _ := WitnessOf(text); witness == name {
 			return cli.Refusef("it is the witness, and no node").WithHints("run: cssc witness remove")
 		}
-		devices := findEntries(text, "fence", func(entry tomltext.Entry) bool { return entry["node"] == string(name) })
+		devices := findEntries(text, "fence", hasValue("node", string(name)))
 
 		return cmp.Or(removeEntries(text, nodeArray, found), removeEntries(text, "fence", devices),
 			putAll(text, groupKey, findEntries(text, groupKey, prefers), setting("prefer", nil)))

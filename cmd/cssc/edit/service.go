@@ -68,7 +68,7 @@ func AddService(name string, flags ServiceFlags) (Edit, error) {
 // declareResourceData returns the edit that sets the key data of a [[resource]].
 func declareResourceData(name string, data []tomltext.Field) Edit {
 	e := Edit{Action: "service add", Subject: names.ResourcePrefix + name, array: "resource"}
-	e.isSubject = func(entry tomltext.Entry) bool { return entry["name"] == name }
+	e.isSubject = hasValue("name", name)
 	e.change = func(text *tomltext.Document, found []int) error {
 		if len(found) == 0 {
 			return cli.Refusef("the cluster has no such [[resource]]").WithHints("list the resources: cssc service list")
@@ -200,7 +200,7 @@ func removeService(text *tomltext.Document, found []int, unit string) error {
 		return err
 	}
 
-	return removeEntries(text, checkArray, findEntries(text, checkArray, func(check tomltext.Entry) bool { return check["unit"] == unit }))
+	return removeEntries(text, checkArray, findEntries(text, checkArray, hasValue("unit", unit)))
 }
 
 func parseServiceOptions(flags ServiceFlags) (_ *serviceOptions, err error) {
@@ -284,7 +284,7 @@ func (o *serviceOptions) put(text *tomltext.Document, found []int) error {
 	if len(o.level) > 0 && o.level[0].Value != nil && !slices.ContainsFunc(roles, hasLevels) {
 		return cli.Usagef("the role %s has no levels", roles[0]).WithHints("omit --level")
 	}
-	unwanted := slices.DeleteFunc(slices.Clone(found), func(index int) bool { return slices.Contains(roles, RoleOf(entries[index])) })
+	unwanted := lists.Without(found, func(index int) bool { return slices.Contains(roles, RoleOf(entries[index])) })
 	for _, role := range roles {
 		target := unwanted
 		fields := []tomltext.Field{setting("role", role)}
@@ -358,7 +358,7 @@ func (o *serviceOptions) putStartPeriod(text *tomltext.Document) error {
 	if o.startPeriod == nil {
 		return nil
 	}
-	found := findEntries(text, checkArray, func(check tomltext.Entry) bool { return check["unit"] == o.unit })
+	found := findEntries(text, checkArray, hasValue("unit", o.unit))
 	if len(found) == 0 && o.startPeriod.Value != nil {
 		return cli.Usagef("--start-period: the unit has no check").WithHints("add one with --check URL")
 	}
@@ -368,16 +368,8 @@ func (o *serviceOptions) putStartPeriod(text *tomltext.Document) error {
 
 // NewlyChecked returns the units whose checks are new or changed in the second text. The agent reports a text that is not valid.
 func NewlyChecked(before, after string) (checked []string) {
-	checksOf := func(text string) []tomltext.Entry {
-		document, err := tomltext.Parse(text)
-		if err != nil {
-			return nil
-		}
-
-		return document.Entries(checkArray)
-	}
-	known := checksOf(before)
-	for _, check := range checksOf(after) {
+	known := EntriesOf(before, checkArray)
+	for _, check := range EntriesOf(after, checkArray) {
 		isKnown := slices.ContainsFunc(known, func(old tomltext.Entry) bool { return reflect.DeepEqual(old, check) })
 		if unit := TextOf(check, "unit"); unit != "" && !isKnown {
 			checked = append(checked, unit)
@@ -396,7 +388,7 @@ func checkStem(unit string) string {
 
 func unusedName(entries []tomltext.Entry, stem string) string {
 	name := stem
-	for number := 2; slices.ContainsFunc(entries, func(entry tomltext.Entry) bool { return entry["name"] == name }); number++ {
+	for number := 2; slices.ContainsFunc(entries, hasValue("name", name)); number++ {
 		name = stem + "-" + strconv.Itoa(number)
 	}
 

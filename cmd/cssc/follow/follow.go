@@ -12,6 +12,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/dbusapi"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -325,7 +326,7 @@ func (f *follower) printEvent(happened cli.Event) {
 // reachedLine describes a level that a run has reached. A run may continue after a failure, which is no success of the level.
 func (f *follower) reachedLine(level string) string {
 	p := f.app.Paint()
-	failed := slices.Compact(slices.Sorted(slices.Values(f.failed[level])))
+	failed := lists.Union(f.failed[level])
 	delete(f.failed, level)
 	text := level + cli.Optional("  ", p.Dim(render.ParticipantNames(f.seen[level])))
 	if len(failed) > 0 {

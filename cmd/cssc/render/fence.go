@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -22,7 +23,7 @@ func ReadFenceAttempts(ctx context.Context, a *cli.App, status *levels.Status, l
 	}
 	slices.SortStableFunc(all, func(x, y levels.FenceAttempt) int { return AttemptStart(y).Compare(AttemptStart(x)) })
 	if limit > 0 {
-		all = all[:min(len(all), limit)]
+		all = lists.Head(all, limit)
 	}
 
 	return all, missing

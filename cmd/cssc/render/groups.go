@@ -46,7 +46,7 @@ func Groups(status *levels.Status) []levels.GroupView {
 // GroupGrid lists all groups. indent begins each line.
 func GroupGrid(a *cli.App, status *levels.Status, indent string) *cli.Grid {
 	p := a.Paint()
-	g := &cli.Grid{Header: []string{indent + "GROUP", "STATE", "MASTER", "VICE", "TERM", "WHY"}}
+	g := cli.NewGrid(indent+"GROUP", "STATE", "MASTER", "VICE", "TERM", "WHY")
 	for _, group := range Groups(status) {
 		state := p.Bad("down")
 		if group.IsServing {

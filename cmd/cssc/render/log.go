@@ -120,7 +120,7 @@ func LogLine(a *cli.App, entry levels.LogEntry, width int) string {
 		text = strings.TrimSpace(text) + ")"
 	}
 	if entry.Kind == levels.LogNodeLost || entry.Kind == levels.LogNodeBack { // in a partition, each side loses the other
-		if others := slices.DeleteFunc(slices.Clone(entry.SeenBy), func(n levels.NodeID) bool { return n == entry.Node }); len(others) > 0 {
+		if others := lists.Except(entry.SeenBy, entry.Node); len(others) > 0 {
 			text += " (seen by " + diagnose.JoinNodes(slices.Sorted(slices.Values(others)), ", ") + ")"
 		}
 	}

@@ -41,9 +41,9 @@ func OverviewList(a *cli.App, group, short string, show func(diagnose.Overview) 
 // PrintServices lists either the addresses or the other services.
 func PrintServices(a *cli.App, overview diagnose.Overview, wantsAddresses bool, title, nothing string) error {
 	services := lists.Filter(overview.Services, func(s levels.ServiceView) bool { return (s.Kind == levels.ServiceAddress) == wantsAddresses })
-	g := &cli.Grid{Header: []string{title, "STATE", "NODE", "LEVEL", "WHY"}}
+	g := cli.NewGrid(title, "STATE", "NODE", "LEVEL", "WHY")
 	for _, s := range services {
-		g.Add(cli.Printable(s.Name), HealthText(a.Paint(), s.State), cli.Printable(string(s.Node)), s.Target.String(), cli.Printable(s.Reason))
+		g.Add(cli.Printable(s.Name), HealthText(a.Paint(), s.State), cli.Printable(s.Node), s.Target.String(), cli.Printable(s.Reason))
 	}
 	g.AddGroups(a, lists.Map(services, func(s levels.ServiceView) string { return s.Group }))
 	if a.TerminalOut {
@@ -71,7 +71,7 @@ const Untested = "untested"
 
 // HealthText colors the state of a service or a check.
 func HealthText[State ~string](p cli.Painter, health State) string {
-	switch state := cli.Printable(string(health)); state {
+	switch state := cli.Printable(health); state {
 	case string(levels.ServiceRunning), string(levels.CheckPassing):
 		return p.Good(state)
 	case string(levels.ServiceFailed), string(levels.CheckFailing):
@@ -86,7 +86,7 @@ func HealthText[State ~string](p cli.Painter, health State) string {
 // ReplicationGrid lists the replicas of all components.
 func ReplicationGrid(a *cli.App, views []levels.ReplicationView) *cli.Grid {
 	p := a.Paint()
-	g := &cli.Grid{Header: []string{"REPLICATION", "NODE", "IN SYNC", "LAG", "STATE"}}
+	g := cli.NewGrid("REPLICATION", "NODE", "IN SYNC", "LAG", "STATE")
 	var groups []string
 	for _, view := range views {
 		for _, replica := range view.Replicas {

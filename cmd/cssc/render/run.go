@@ -15,11 +15,8 @@ import (
 func ParticipantNames(participants []levels.Participant) string {
 	const maxNames = 6
 	names := lists.Map(participants, func(participant levels.Participant) string { return cli.Printable(participant.Name) })
-	if len(names) > maxNames {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), len(names)-maxNames)
-	}
 
-	return strings.Join(names, ", ")
+	return diagnose.JoinFirst(names, maxNames)
 }
 
 // RunMark returns the symbol for the outcome of a run.

@@ -94,7 +94,7 @@ func (m *model) upper() []string {
 		all = append(all[:max(0, height-1):max(0, height-1)], m.dim(fmt.Sprintf("  … %d more lines: enlarge the window", len(all)-height+1)))
 	}
 
-	return all[:min(len(all), height)]
+	return lists.Head(all, height)
 }
 
 // table formats the header and count rows, beginning with row first. The column widths depend on all rows, so that

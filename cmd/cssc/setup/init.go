@@ -243,9 +243,7 @@ func (f *founding) isRenamed() bool {
 
 // nodeNames lists the nodes but one.
 func (f *founding) nodeNames(without levels.NodeID) string {
-	names := lists.Map(f.config.Nodes, func(node config.Node) string { return string(node.Name) })
-
-	return strings.Join(slices.DeleteFunc(names, func(name string) bool { return name == string(without) }), ", ")
+	return lists.Join(lists.Except(config.NamesOf(f.config.Nodes), without), ", ")
 }
 
 func (f *founding) warnings() (texts []string) {

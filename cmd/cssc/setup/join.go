@@ -272,7 +272,7 @@ func (e *enrollment) stoppedServices() string {
 		listed = append(listed, "any services of group "+group.Name)
 	}
 
-	return strings.Join(slices.Compact(slices.Sorted(slices.Values(listed))), ", ")
+	return strings.Join(lists.Union(listed), ", ")
 }
 
 // roleServices announces what happens to the listed services of a role on a new member, or is empty.
@@ -286,14 +286,13 @@ func (e *enrollment) roleServices() string {
 	if len(units) == 0 {
 		return ""
 	}
-	slices.Sort(units)
 
-	return "the agent stops " + strings.Join(slices.Compact(units), ", ") + " here while this node does not have its role"
+	return "the agent stops " + strings.Join(lists.Union(units), ", ") + " here while this node does not have its role"
 }
 
 // keepsFormerFile reports whether cssc.toml has settings that the join replaces.
 func (e *enrollment) keepsFormerFile() bool {
-	return e.text != "" && e.text != e.before.text && len(e.before.config.Settings) > 0 || e.text != "" && e.before.configErr != nil
+	return e.text != "" && (e.text != e.before.text && len(e.before.config.Settings) > 0 || e.before.configErr != nil)
 }
 
 func (e *enrollment) plan() (plan []string) {

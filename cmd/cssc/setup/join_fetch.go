@@ -17,7 +17,6 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
-	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/internal/wire/peerwire"
@@ -137,7 +136,7 @@ func (e *enrollment) checkListed(text []byte) error {
 	if names := config.NodeNames(string(text)); len(names) == 0 || slices.Contains(names, name) {
 		return nil
 	}
-	listed := lists.Map(nodes, func(node config.Node) levels.NodeID { return node.Name })
+	listed := config.NamesOf(nodes)
 	hints := []string{
 		fmt.Sprintf("add it, on a member: cssc node add %s=ADDRESS", shell.Quote(string(name))),
 		"or give it the name of a listed node: hostnamectl set-hostname NODE",

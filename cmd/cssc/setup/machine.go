@@ -107,12 +107,10 @@ func (s *machineState) isMember() bool {
 // shortenName adopts the first label of the host name if only that is listed. The name goes into [local], so that it does not depend on
 // the node table.
 func (s *machineState) shortenName(nodes []config.Node) {
-	isListed := func(name string) bool {
-		return slices.ContainsFunc(nodes, func(n config.Node) bool { return string(n.Name) == name })
-	}
+	listed := lists.Convert[string](config.NamesOf(nodes))
 	short, _, _ := strings.Cut(string(s.name), ".")
 	shared, local := config.SplitLocal(s.text)
-	if !isListed(string(s.name)) && isListed(short) && !strings.Contains(local, string(s.name)) {
+	if !slices.Contains(listed, string(s.name)) && slices.Contains(listed, short) && !strings.Contains(local, string(s.name)) {
 		s.name = levels.NodeID(short)
 		s.isShortened = true
 		s.text = config.JoinLocal(shared, fmt.Sprintf("node = %q\n", short)+local)

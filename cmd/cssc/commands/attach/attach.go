@@ -131,7 +131,7 @@ func attachUnit(ctx context.Context, a *cli.App, unit string, targets []levels.T
 
 // attachOutlook says what happens next to a member of the targets. status is nil if the agent does not answer.
 func attachOutlook(status *levels.Status, isActive bool, targets []levels.Target) string {
-	lasting := slices.DeleteFunc(slices.Clone(targets), levels.Target.Momentary)
+	lasting := lists.Without(targets, levels.Target.Momentary)
 	isWanted := status != nil && slices.ContainsFunc(lasting, func(target levels.Target) bool {
 		role, err := levels.ParseRole(target.Group)
 

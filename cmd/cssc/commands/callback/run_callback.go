@@ -235,9 +235,6 @@ func announceReady(options runOptions, count int) error {
 		return nil
 	}
 	file := os.NewFile(uintptr(options.readyFD), "ready-fd")
-	if file == nil {
-		return cli.Usagef("run-callback: --ready-fd %d: not an open descriptor", options.readyFD)
-	}
 	if _, err := file.WriteString("READY=1\n"); err != nil {
 		return fmt.Errorf("--ready-fd %d: %w", options.readyFD, err)
 	}
@@ -321,7 +318,7 @@ func (r *callbackRunner) answer(life, call context.Context, invoked dbusapi.Invo
 
 // completeComponent offers the configured components, then the registered ones.
 func completeComponent(a *cli.App) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
+	return cli.CompleteWith(func(cmd *cobra.Command) []cli.Completion {
 		configured := a.Levels(a.Group).Components
 		names := slices.Sorted(maps.Keys(configured))
 		list := lists.Map(names, func(name string) cli.Completion {
@@ -331,6 +328,6 @@ func completeComponent(a *cli.App) cobra.CompletionFunc {
 			list = append(list, cli.WithoutGiven(cli.ComponentOffers(status), names)...)
 		}
 
-		return cli.CompleteFrom(list, begun)
-	}
+		return list
+	})
 }

@@ -13,9 +13,9 @@ import (
 // Command returns cssc check.
 func Command(a *cli.App) *cobra.Command {
 	list := render.OverviewList(a, "check", "List the checks, and their result on each node", func(overview diagnose.Overview) error {
-		g := &cli.Grid{Header: []string{"CHECK", "STATE", "NODE", "KIND", "TARGET", "OUTPUT"}}
+		g := cli.NewGrid("CHECK", "STATE", "NODE", "KIND", "TARGET", "OUTPUT")
 		for _, c := range overview.Checks {
-			g.Add(cli.Printable(c.Name), render.HealthText(a.Paint(), c.State), cli.Printable(string(c.Node)), cli.Printable(c.Kind),
+			g.Add(cli.Printable(c.Name), render.HealthText(a.Paint(), c.State), cli.Printable(c.Node), cli.Printable(c.Kind),
 				cli.Printable(c.Target),
 				cli.Printable(c.Output))
 		}

@@ -34,7 +34,7 @@ func Command(a *cli.App) *cobra.Command {
 		InGroup:     func(view *levels.CheckpointView, group string) { view.Group = group },
 		Completions: checkpointOffers,
 		Table: func(_ *levels.Status, views []levels.CheckpointView) *cli.Grid {
-			g := &cli.Grid{Header: []string{"COMPONENT", "BYTES", "VERSION", "TERM"}}
+			g := cli.NewGrid("COMPONENT", "BYTES", "VERSION", "TERM")
 			for _, view := range views {
 				g.Add(cli.Printable(view.Component), strconv.Itoa(view.Size), cli.Decimal(view.Version), cli.Decimal(view.Term))
 			}

@@ -192,9 +192,9 @@ func notLoadedWarning(ctx context.Context, agent *cli.Agent, generation uint64) 
 	if err != nil {
 		return "it is not known whether this node has loaded this text: " + err.Error()
 	}
-	own := levels.NodeRollout{Detail: "the text does not list it"}
-	if index := slices.IndexFunc(nodes, func(node levels.NodeRollout) bool { return node.Node == status.Node }); index >= 0 {
-		own = nodes[index]
+	own, isListed := lists.Find(nodes, func(node levels.NodeRollout) bool { return node.Node == status.Node })
+	if !isListed {
+		own.Detail = "the text does not list it"
 	}
 	if own.State == levels.RolloutActive && own.Detail == "" {
 		return ""
@@ -205,7 +205,7 @@ func notLoadedWarning(ctx context.Context, agent *cli.Agent, generation uint64) 
 
 // printConfigHistory prints a row for each generation. A terminal would cut such a row, so there each change has its own line.
 func printConfigHistory(a *cli.App, history levels.ConfigHistory) error {
-	table := &cli.Grid{Header: []string{"GENERATION", "TIME", "BY", "REASON", "CHANGES"}}
+	table := cli.NewGrid("GENERATION", "TIME", "BY", "REASON", "CHANGES")
 	var blocks strings.Builder
 	for _, entry := range history.Entries {
 		at := ""

@@ -13,6 +13,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/doctor/checks"
 	"github.com/cssc-ha/cssc/cmd/cssc/setup"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/linux/freespace"
 	"github.com/cssc-ha/cssc/levels"
@@ -26,7 +27,7 @@ func readHost(ctx context.Context, members []levels.MemberView, address, group s
 	defer cancel()
 	system := cli.ConnectSystemd(ctx)
 	host := checks.Host{
-		PersistentJournal: checks.Fact[bool]{Value: cli.Exists("/var/log/journal")},
+		PersistentJournal: cli.Exists("/var/log/journal"),
 		StateSpace:        checks.FactOf(freespace.Of(names.StateDir)), RunSpace: checks.FactOf(freespace.Of(names.RunDir)),
 		Standalone: cli.Exists(filepath.Join(names.StateDir, "standalone")), StandaloneBoot: cli.IsStandaloneBoot(names.RunDir),
 		MTU: mtuOf(address),
@@ -34,12 +35,12 @@ func readHost(ctx context.Context, members []levels.MemberView, address, group s
 	_, listErr := os.ReadDir(names.StateDir)
 	host.IsStateHidden = os.IsPermission(listErr)
 	host.Damaged, _ = filepath.Glob(filepath.Join(names.DirOf(group, names.StateDir), "*.damaged-*"))
-	host.Targets = checks.Fact[bool]{Value: cli.Exists("/run/systemd/generator/" + names.ReadyTarget)}
+	host.Targets = cli.Exists("/run/systemd/generator/" + names.ReadyTarget)
 	enforce, _ := os.ReadFile("/sys/fs/selinux/enforce")
 	host.SELinux = string(enforce) == "1"
 	const policy = "/dbus-1/system.d/" + names.Bus + ".conf"
-	host.BusPolicy.Value = cli.Exists("/usr/share"+policy) || cli.Exists("/etc"+policy)
-	host.PolkitActions = checks.Fact[bool]{Value: cli.Exists(names.PolkitPolicy)}
+	host.BusPolicy = cli.Exists("/usr/share"+policy) || cli.Exists("/etc"+policy)
+	host.PolkitActions = cli.Exists(names.PolkitPolicy)
 	// The first request waits for the bus. If it fails, the others are skipped.
 	first, done := context.WithTimeout(ctx, cli.SystemTimeout/2)
 	defer done()
@@ -80,7 +81,7 @@ func readHost(ctx context.Context, members []levels.MemberView, address, group s
 func memberLimits(ctx context.Context, system *units.System, members []levels.MemberView) checks.Fact[[]checks.Member] {
 	var limits []checks.Member
 	read := map[string]units.Properties{}
-	for _, member := range members[:min(len(members), cli.MaxMembers)] {
+	for _, member := range lists.Head(members, cli.MaxMembers) {
 		properties, known := read[member.Unit]
 		if !known {
 			var err error

@@ -270,13 +270,10 @@ func loadFile(ctx context.Context, path string) (config.Config, error) {
 
 func showFindings(a *cli.App, findings []finding, files []string) error {
 	broken := lists.Count(findings, func(found finding) bool { return found.Severity == "error" })
-	if a.AsJSON {
-		document := VerifyDocument{OK: broken == 0, Files: files, Findings: findings}
-		if err := a.PrintJSON(document); err != nil {
-			return err
-		}
-	} else {
+	if !a.AsJSON {
 		printFindings(a, findings, files, broken)
+	} else if err := a.PrintJSON(VerifyDocument{OK: broken == 0, Files: files, Findings: findings}); err != nil {
+		return err
 	}
 	if broken > 0 {
 		return cli.StatusError(cli.Failed)

@@ -99,9 +99,7 @@ func (s statement) send(ctx context.Context, what string, plan []string) error {
 
 		return cli.Prefixed(what, err)
 	}
-	if !s.AsksFirst(s.yes) && !s.AsJSON {
-		s.Printf("%s", s.PlanText("", ofGroups))
-	}
+	s.PrintUnasked(s.yes, ofGroups)
 
 	return nil
 }
@@ -280,5 +278,5 @@ func (s statement) acceptDataLoss(ctx context.Context) error {
 		return cli.Failedf("%s: %s has become master instead", what, master).WithHints("details: cssc status")
 	}
 
-	return s.PrintResult(cli.ActionDocument{Action: "failover"}, "%s is master; details: cssc status\n", cli.Printable(string(master)))
+	return s.PrintResult(cli.ActionDocument{Action: "failover"}, "%s is master; details: cssc status\n", cli.Printable(master))
 }

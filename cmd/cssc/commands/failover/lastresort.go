@@ -34,12 +34,10 @@ func (s statement) lastResort(ctx context.Context) error {
 	if err := s.agent.Failover(ctx, s.request); err != nil {
 		return cli.Prefixed(what, err)
 	}
-	if !s.AsksFirst(s.yes) && !s.AsJSON {
-		s.Printf("%s", s.PlanText("", plan))
-	}
+	s.PrintUnasked(s.yes, plan)
 	scope := map[bool]string{true: " of each group that had none"}[len(s.status.Groups) > 0]
 
-	return s.PrintResult(cli.ActionDocument{Action: "failover"}, "%s is master%s; details: cssc status\n", cli.Printable(string(self)), scope)
+	return s.PrintResult(cli.ActionDocument{Action: "failover"}, "%s is master%s; details: cssc status\n", cli.Printable(self), scope)
 }
 
 // offStatement names every node that the agent may count as off. The status shows a silence up to two leases later than the agent finds it.

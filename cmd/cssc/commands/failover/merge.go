@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -68,11 +69,11 @@ func merge(ctx context.Context, a *cli.App, agent *cli.Agent, status *levels.Sta
 		if status, err = mergeNode(ctx, a, agent, node); err != nil {
 			return err
 		}
-		lines.PrintLines(a.Paint().Good("✓") + " " + cli.Printable(string(node)) + " has joined")
+		lines.PrintLines(a.Paint().Good("✓") + " " + cli.Printable(node) + " has joined")
 	}
 
 	return a.PrintResult(document, "the nodes form one cluster, whose master is %s; details: cssc status\n",
-		cli.Printable(string(status.Master)))
+		cli.Printable(status.Master))
 }
 
 // planMerge returns the nodes to move and the steps, or the reason why this node is the wrong one for the command.
@@ -95,7 +96,7 @@ func planMerge(status *levels.Status, isForced bool) (MergeDocument, error) {
 			"to keep the cluster of this node instead: cssc merge --force")
 	}
 	document.Changed = true
-	document.Nodes = diagnose.NodesToMerge(slices.DeleteFunc(slices.Clone(status.Clusters), isOwn))
+	document.Nodes = diagnose.NodesToMerge(lists.Without(status.Clusters, isOwn))
 	for _, node := range document.Nodes {
 		services := "its services"
 		if slices.ContainsFunc(status.Clusters, func(cluster levels.ClusterView) bool { return cluster.Master == node }) {
@@ -148,7 +149,7 @@ func mergeNode(ctx context.Context, a *cli.App, agent *cli.Agent, name levels.No
 	})
 	if err == nil && !hasJoined {
 		err = cli.Fail(cli.Timeout, fmt.Errorf("merge: %s has not joined in time", name),
-			"on "+cli.Printable(string(name))+": cssc status; journalctl -b -u cssc-agent", "then run here again: cssc merge")
+			"on "+cli.Printable(name)+": cssc status; journalctl -b -u cssc-agent", "then run here again: cssc merge")
 	}
 
 	return status, err

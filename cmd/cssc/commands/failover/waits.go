@@ -43,7 +43,7 @@ func (s statement) endWaitForStop(ctx context.Context) error {
 	}
 
 	return s.PrintResult(cli.ActionDocument{Action: "failover", Node: string(s.request.Fenced)},
-		"%s no longer waits for %s; its services: cssc status\n", cli.Printable(string(master)), cli.Printable(all))
+		"%s no longer waits for %s; its services: cssc status\n", cli.Printable(master), cli.Printable(all))
 }
 
 // namesOwnSuccessor reports whether this node is the master of two voters, and the other one is said to be off.
@@ -53,8 +53,8 @@ func namesOwnSuccessor(status *levels.Status, fenced levels.NodeID) bool {
 
 // endWaitForSuccessor is "cssc failover" on that master.
 func (s statement) endWaitForSuccessor(ctx context.Context) error {
-	name := cli.Printable(string(s.request.Fenced))
-	master := cli.Printable(string(s.status.Node))
+	name := cli.Printable(s.request.Fenced)
+	master := cli.Printable(s.status.Node)
 	plan := []string{
 		fmt.Sprintf("you confirm that %s is off, or has booted since its last message", name),
 		fmt.Sprintf("%s stays master, and changes no longer wait until %s has lost its permission to fence", master, name),

@@ -43,7 +43,7 @@ func printAttempts(a *cli.App, attempts []levels.FenceAttempt) error {
 	}
 	for _, attempt := range attempts {
 		a.Printf("%s  %s by %s, %s%s, term %d, cause: %s\n", cli.ClockText(attempt.StartedAt), p.Strong(render.AttemptTitle(attempt)),
-			cli.Printable(string(attempt.Node)), cli.Printable(string(attempt.Outcome)), cli.Optional(" after ", render.AttemptDuration(attempt)),
+			cli.Printable(attempt.Node), cli.Printable(attempt.Outcome), cli.Optional(" after ", render.AttemptDuration(attempt)),
 			attempt.Term, cli.Printable(attempt.Cause))
 		for _, step := range attempt.Steps {
 			a.Printf("  %s\n", fenceStepText(a, step))

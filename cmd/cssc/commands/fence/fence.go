@@ -148,16 +148,16 @@ func readFenceDevices(ctx context.Context, a *cli.App, agent *cli.Agent) (device
 
 // printFenceDevices prints the errors below the table on a terminal, where a cell would be cut.
 func printFenceDevices(a *cli.App, devices []DeviceDocument) error {
-	g := &cli.Grid{Header: []string{"DEVICE", "AGENT", "METHOD", "FROM", "STATE", "CHECKED", "ERROR"}}
+	g := cli.NewGrid("DEVICE", "AGENT", "METHOD", "FROM", "STATE", "CHECKED", "ERROR")
 	p := a.Paint()
 	var details []string
 	for _, d := range devices {
-		state := cli.Printable(string(d.State))
+		state := cli.Printable(d.State)
 		if d.Error != "" {
 			state = p.Bad(state)
 			details = append(details, cli.Wrapped(cli.Printable(fmt.Sprintf("%s from %s: %s", d.Name, d.From, d.Error)), 0, a.Width()))
 		}
-		g.Add(cli.Printable(d.Name), cli.Printable(d.Agent), strconv.Itoa(d.Method), cli.Printable(string(d.From)), state,
+		g.Add(cli.Printable(d.Name), cli.Printable(d.Agent), strconv.Itoa(d.Method), cli.Printable(d.From), state,
 			cli.ClockText(d.CheckedAt), cli.Printable(d.Error))
 	}
 	if a.TerminalOut {
@@ -221,7 +221,7 @@ func followAttempt(ctx context.Context, a *cli.App, agent *cli.Agent, id uint64)
 		for attempt = attempts[i]; shown < len(attempt.Steps) && !a.AsJSON; shown++ {
 			a.Printf("%s\n", fenceStepText(a, attempt.Steps[shown]))
 			if shown == len(attempt.Steps)-1 && a.TerminalOut && awaitsBoot(attempt) {
-				a.Printf("%s\n", a.Paint().Dim("waiting for the boot of "+cli.Printable(string(attempt.Target))))
+				a.Printf("%s\n", a.Paint().Dim("waiting for the boot of "+cli.Printable(attempt.Target)))
 			}
 		}
 		wait.Set("the fence device of " + string(attempt.Target))
@@ -243,13 +243,11 @@ func awaitsBoot(attempt levels.FenceAttempt) bool {
 }
 
 func printAttemptResult(a *cli.App, what string, attempt levels.FenceAttempt) error {
-	node := cli.Printable(string(attempt.Target))
+	node := cli.Printable(attempt.Target)
 	switch {
 	case attempt.Outcome != levels.FenceConfirmed:
-		if a.AsJSON {
-			if err := a.PrintJSON(attempt); err != nil {
-				return err
-			}
+		if err := a.PrintResult(attempt, ""); err != nil {
+			return err
 		}
 
 		return cli.Failedf("%s %s%s", what, attempt.Outcome, cli.Optional(": ", attempt.Error)).WithHints(

@@ -63,7 +63,7 @@ func blame(runs []timeline.Run) []BlameDocument {
 }
 
 func blameGrid(a *cli.App, blamed []BlameDocument) *cli.Grid {
-	g := &cli.Grid{Header: []string{"TOOK", "NODE", "RUN", "SEQUENCE", "LEVEL", "KIND", "NAME", "OUTCOME", "REASON"}}
+	g := cli.NewGrid("TOOK", "NODE", "RUN", "SEQUENCE", "LEVEL", "KIND", "NAME", "OUTCOME", "REASON")
 	for _, b := range blamed {
 		kind := b.Kind.String()
 		if b.Stop {

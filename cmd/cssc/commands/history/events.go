@@ -60,10 +60,9 @@ func followEvents(ctx context.Context, a *cli.App, agent *cli.Agent, limit int) 
 			return err
 		}
 	}
-	select {
-	case <-ctx.Done():
-		return nil // a planned end
-	default:
+	if ctx.Err() == nil {
 		return fmt.Errorf("follow events: %w", dbusapi.ErrNoBus)
 	}
+
+	return nil // a planned end
 }

@@ -76,7 +76,7 @@ func listHistory(ctx context.Context, a *cli.App, node string, limit int) error 
 }
 
 func listAll(ctx context.Context, a *cli.App, limit int) error {
-	return a.WithStatus(ctx, cli.HistoryTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status) error {
+	return a.WithStatus(ctx, cli.HistoryTimeout, func(ctx context.Context, _ *cli.Agent, status *levels.Status) error {
 		found := readHistories(ctx, a, status, limit)
 		attempts, silent := render.ReadFenceAttempts(ctx, a, status, limit)
 		if err := ctx.Err(); err != nil {
@@ -95,13 +95,13 @@ func (n *nodeHistories) isMissing(node cli.MissingNode) bool {
 }
 
 func historyGrid(a *cli.App, records []cli.Record) *cli.Grid {
-	g := &cli.Grid{Header: []string{"NODE", "RUN", "SEQUENCE", "OUTCOME", "TERM", "STARTED", "TOOK", "CAUSE", "REASON"}}
+	g := cli.NewGrid("NODE", "RUN", "SEQUENCE", "OUTCOME", "TERM", "STARTED", "TOOK", "CAUSE", "REASON")
 	for _, r := range records {
 		outcome := r.Outcome
 		if a.TerminalOut {
 			outcome = render.RunMark(a.Paint(), r.Outcome) + " " + cli.Printable(r.Outcome)
 		}
-		g.Add(cli.Printable(string(r.Node)), cli.Decimal(r.Run), r.Sequence.String(), outcome, cli.Decimal(r.Term),
+		g.Add(cli.Printable(r.Node), cli.Decimal(r.Run), r.Sequence.String(), outcome, cli.Decimal(r.Term),
 			cli.ClockText(r.StartedAt), cli.DurationText(r.Ended.Sub(r.Started)), cli.Printable(r.Cause), cli.Printable(r.Reason))
 	}
 
@@ -220,9 +220,9 @@ func (c runChoice) command(verb string) string {
 
 // completeRun offers the runs of this node or of the node in --node.
 func completeRun(a *cli.App) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-		return cli.CompleteFrom(runsOf(cmd.Context(), a, cmd.Flag("node").Value.String()), begun)
-	}
+	return cli.CompleteWith(func(cmd *cobra.Command) []cli.Completion {
+		return runsOf(cmd.Context(), a, cmd.Flag("node").Value.String())
+	})
 }
 
 // completeNodeOrRun completes [NODE] [RUN].
@@ -253,14 +253,16 @@ func runsOf(ctx context.Context, a *cli.App, node string) []cli.Completion {
 // addAttempts merges attempts into the table of the records by their times, and keeps limit rows; 0 = all. Both begin with the newest.
 func addAttempts(a *cli.App, g *cli.Grid, records []cli.Record, attempts []levels.FenceAttempt, limit int) *cli.Grid {
 	for _, attempt := range slices.Backward(attempts) {
-		outcome := cli.Printable(string(attempt.Outcome))
-		if attempt.Outcome == levels.FenceConfirmed && a.TerminalOut {
-			outcome = render.RunMark(a.Paint(), "completed") + " " + outcome
-		} else if a.TerminalOut {
-			outcome = render.RunMark(a.Paint(), outcome) + " " + outcome
+		outcome := cli.Printable(attempt.Outcome)
+		mark := outcome
+		if attempt.Outcome == levels.FenceConfirmed {
+			mark = "completed"
+		}
+		if a.TerminalOut {
+			outcome = render.RunMark(a.Paint(), mark) + " " + outcome
 		}
 		cells := []string{
-			cli.Printable(string(attempt.Node)), "-", "fence " + render.AttemptTitle(attempt), outcome, cli.Decimal(attempt.Term),
+			cli.Printable(attempt.Node), "-", "fence " + render.AttemptTitle(attempt), outcome, cli.Decimal(attempt.Term),
 			cli.ClockText(attempt.StartedAt), render.AttemptDuration(attempt), cli.Printable(attempt.Cause), cli.Printable(attempt.Error),
 		}
 		at := slices.IndexFunc(records, func(r cli.Record) bool { return r.Begin().Before(render.AttemptStart(attempt)) })
@@ -271,7 +273,7 @@ func addAttempts(a *cli.App, g *cli.Grid, records []cli.Record, attempts []level
 		g.Rows = slices.Insert(g.Rows, at, cells)
 	}
 	if limit > 0 {
-		g.Rows = g.Rows[:min(len(g.Rows), limit)]
+		g.Rows = lists.Head(g.Rows, limit)
 	}
 
 	return g

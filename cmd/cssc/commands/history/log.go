@@ -110,7 +110,7 @@ func printLog(a *cli.App, found render.LogDocument, omitted int) error {
 		}
 	}
 	if a.AsJSON || !a.TerminalOut || len(found.Entries) == 0 {
-		g := &cli.Grid{Header: []string{"TIME", "KIND", "SEEN BY", "BY", "EVENT"}}
+		g := cli.NewGrid("TIME", "KIND", "SEEN BY", "BY", "EVENT")
 		for _, entry := range found.Entries {
 			g.Add(entry.Time.Local().Format(render.EventTimeLayout), render.LogCell(string(entry.Kind)),
 				render.LogCell(diagnose.JoinNodes(entry.SeenBy, ",")),

@@ -47,8 +47,8 @@ func (n *nodeHistories) newestFirst(limit int) {
 	slices.SortStableFunc(n.records, func(x, y cli.Record) int {
 		return cmp.Or(y.Begin().Compare(x.Begin()), cmp.Compare(x.Node, y.Node), cmp.Compare(y.Run, x.Run))
 	})
-	if limit > 0 && len(n.records) > limit {
-		n.records = n.records[:limit]
+	if limit > 0 {
+		n.records = lists.Head(n.records, limit)
 	}
 }
 

@@ -125,7 +125,7 @@ func (a installer) mayAskForToken(flags joinFlags) bool {
 func showJoin(a *cli.App, document setup.JoinDocument, isPlan bool) error {
 	document.Action = "join"
 	document.Changed = len(document.Plan) > 0
-	node := cli.Printable(string(document.Node))
+	node := cli.Printable(document.Node)
 	cluster := cli.Printable(cli.OrDash(document.Cluster))
 	switch {
 	case !document.Changed:

@@ -118,21 +118,19 @@ func inSyncReportCommand(a *cli.App) *cobra.Command {
 			"The report replaces this node's last one, and expires after 30 seconds.",
 		Example:           "  cssc insync report db --lag 4096 --state streaming\n  cssc insync report db --obstacle 'replay is paused'",
 		ValidArgsFunction: cli.CompleteFirst(cli.CompleteFromStatus(a, replicationOffers)),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.WithStatus(cmd.Context(), cli.CallTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status) error {
-				report.Node = status.Node
-				err := agent.ReportReplicas(ctx, args[0], report)
-				if err == nil && (cmd.Flags().Changed("current-for") || standby.IsExcluded) {
-					err = agent.ReportStandby(ctx, args[0], standby)
-				}
-				if err != nil {
-					return err
-				}
-
-				return a.PrintResult(cli.ActionDocument{Action: "insync report", Node: string(status.Node)}, "")
-			})
-		},
 	}
+	cmd.RunE = a.OnStatus(cli.CallTimeout, func(ctx context.Context, agent *cli.Agent, status *levels.Status, args []string) error {
+		report.Node = status.Node
+		err := agent.ReportReplicas(ctx, args[0], report)
+		if err == nil && (cmd.Flags().Changed("current-for") || standby.IsExcluded) {
+			err = agent.ReportStandby(ctx, args[0], standby)
+		}
+		if err != nil {
+			return err
+		}
+
+		return a.PrintResult(cli.ActionDocument{Action: "insync report", Node: string(status.Node)}, "")
+	})
 	cmd.Flags().Int64Var(&report.LagBytes, "lag", levels.LagUnknown, "how many `BYTES` the copy is behind the master's; -1 is unknown")
 	cmd.Flags().StringVar(&report.State, "state", "", "a short `TEXT`, such as \"streaming\"")
 	cmd.Flags().StringVar(&report.Obstacle, "obstacle", "", "refuse a switchover to this node with this `TEXT`")

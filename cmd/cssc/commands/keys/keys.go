@@ -73,7 +73,7 @@ func runKeys(a *cli.App, verb levels.KeyVerb) func(*cobra.Command, []string) err
 		if err != nil {
 			return cli.Prefixed("keys "+verb.String(), err)
 		}
-		g := &cli.Grid{Header: []string{"KEY", "USE", "NODES", "MISSING"}}
+		g := cli.NewGrid("KEY", "USE", "NODES", "MISSING")
 		for _, key := range keys {
 			use := "accepted"
 			if key.Primary {
@@ -88,14 +88,13 @@ func runKeys(a *cli.App, verb levels.KeyVerb) func(*cobra.Command, []string) err
 
 // completeKey offers the removable keys: those that do not encrypt.
 func completeKey(a *cli.App) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
+	return cli.CompleteWith(func(cmd *cobra.Command) []cli.Completion {
 		keys := cli.AskBriefly(cmd.Context(), a.ListKeys)
-		list := lists.FilterMap(keys, func(key levels.KeyView) (cli.Completion, bool) {
+
+		return lists.FilterMap(keys, func(key levels.KeyView) (cli.Completion, bool) {
 			return cli.Completion{Word: key.Key, About: "accepted by " + cli.JoinNodes(key.Nodes)}, !key.Primary
 		})
-
-		return cli.CompleteFrom(list, begun)
-	}
+	})
 }
 
 // KeyFileDocument names the written keyring file.

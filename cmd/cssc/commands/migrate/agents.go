@@ -75,10 +75,12 @@ func inspect(ctx context.Context, a *cli.App, plan *migration.Plan) (migration.R
 	return send(ctx, a, plan.Nodes, migration.Request{Action: migration.Inspect, Tool: plan.Tool})
 }
 
-// statusOf returns the status of a node as its own agent reports it.
-func statusOf(ctx context.Context, a *cli.App, node levels.NodeID) (*levels.Status, error) {
-	return cli.Ask(ctx, a, cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) (*levels.Status, error) {
-		return cli.StatusOfNode(ctx, agent, node)
+// retry repeats an attempt until it succeeds, and returns its last error after the limit.
+func retry(ctx context.Context, what string, limit time.Duration, attempt func() error) error {
+	return cli.Poll(ctx, what, limit, func(*cli.Wait) (bool, error) {
+		err := attempt()
+
+		return err == nil, err
 	})
 }
 
@@ -91,7 +93,7 @@ func masterStatus(ctx context.Context, a *cli.App) (*levels.Status, error) {
 	case own.Master == "":
 		return nil, errors.New("the cluster has no master" + cli.Optional(": ", own.Why))
 	default:
-		return statusOf(ctx, a, own.Master)
+		return a.NodeStatus(ctx, own.Master)
 	}
 }
 

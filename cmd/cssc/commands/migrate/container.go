@@ -114,7 +114,7 @@ func (m *move) refuseOutside(ctx context.Context) error {
 		file = savedTranslation
 		text = result.Text
 		hints = append(hints, fmt.Sprintf("on %s: cssc import keepalived %s >%s", self, shell.Quote(source.Node+"="+source.Path), file))
-		for _, node := range lists.Filter(affected, func(node levels.NodeID) bool { return node != self }) {
+		for _, node := range lists.Except(affected, self) {
 			hints = append(hints, fmt.Sprintf("to keep the priorities, copy %[2]s from %[1]s to %[1]s.conf, and add %[1]s=%[1]s.conf to that import",
 				node, shell.Quote(fileOf(&m.Reports[node].Outside[0]))))
 		}
@@ -139,7 +139,7 @@ func (m *move) refuseOutside(ctx context.Context) error {
 // For the same reason, the last keepalived ends only in a healthy cluster. A dry run would refuse the addresses that it still has.
 func stepsByHand(self levels.NodeID, nodes []levels.NodeID, reports migration.Reports, file string, addresses []config.Address) []string {
 	steps := []string{fmt.Sprintf("on %s: cssc verify %s", self, shell.Quote(file))}
-	others := lists.Filter(nodes, func(node levels.NodeID) bool { return node != self })
+	others := lists.Except(nodes, self)
 	if len(others) > 0 {
 		steps = append(steps, fmt.Sprintf("copy the file to %s and verify it there too, which finds a missing script", nodeList(others)))
 	}

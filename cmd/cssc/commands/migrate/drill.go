@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"os/signal"
 	"slices"
 	"strings"
@@ -105,12 +104,10 @@ func (d *drill) command(ctx context.Context, to levels.NodeID, isDryRun, yes boo
 	if err := d.prepare(ctx, to); err != nil {
 		return configure.BeforeChange(cli.Prefixed("drill", err))
 	}
-	switch plan := d.PlanText("", d.document.Plan); {
-	case isDryRun:
-		return d.PrintResult(d.document, "%s", plan)
-	case !d.AsksFirst(yes) && !d.AsJSON:
-		d.Printf("%s", plan)
+	if isDryRun {
+		return d.PrintResult(d.document, "%s", d.PlanText("", d.document.Plan))
 	}
+	d.PrintUnasked(yes, d.document.Plan)
 	if err := d.ConfirmPlan(ctx, yes, "drill", d.document.Plan); err != nil {
 		return err
 	}
@@ -198,14 +195,14 @@ func (d *drill) selectGroup(text, group string) error {
 	}
 	d.document.Group = cli.GroupName(group)
 	isForeign := func(probe migration.Probe) bool {
-		target, _ := netip.ParseAddrPort(hostPort(probe))
+		target := targetOf(probe)
 
 		return slices.ContainsFunc(all.Merged().Addresses,
 			func(a config.Address) bool { return a.IP.Addr() == target.Addr() && a.Group != group })
 	}
 	switch probe, hasForeign := lists.Find(d.checks, isForeign); {
 	case d.isOfMove:
-		d.checks = slices.DeleteFunc(slices.Clone(d.checks), isForeign)
+		d.checks = lists.Without(d.checks, isForeign)
 	case hasForeign:
 		return refuse("select its group with --group", "%s is not in %s, so the drill would not move it",
 			publicURL(probe), config.DescribeGroup(group))

@@ -34,7 +34,7 @@ func withEmptyGroups(text string, groups []string, plan *migration.Plan) []byte 
 		}
 		result = fmt.Appendf(result, "\n%s\nname = %q\n", emptyGroupHeader, group)
 		holder := plan.Group(group).Holder
-		if slices.ContainsFunc(own.Nodes, func(node config.Node) bool { return node.Name == holder && node.Eligible }) {
+		if slices.Contains(config.NamesOf(own.EligibleNodes()), holder) {
 			result = fmt.Appendf(result, "prefer = %q\n", holder)
 		}
 	}
@@ -83,7 +83,7 @@ func (m *move) foundGroups(ctx context.Context) error {
 	}
 	for _, group := range plan.Groups {
 		var status *levels.Status
-		if err := cli.Poll(ctx, "group "+group.Name, returnTimeout, func(*cli.Wait) (_ bool, err error) {
+		if err := retry(ctx, "group "+group.Name, returnTimeout, func() (err error) {
 			if status, err = masterStatus(ctx, m.InGroup(group.Name)); err == nil {
 				err = checkMaster(status)
 			}
@@ -91,7 +91,7 @@ func (m *move) foundGroups(ctx context.Context) error {
 				err = errors.New("it has no vice")
 			}
 
-			return err == nil, err
+			return err
 		}); err != nil {
 			return m.InGroup(group.Name).GroupError(err)
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer/keepalived"
 	"github.com/cssc-ha/cssc/dbusapi"
-	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/migration"
 	"github.com/cssc-ha/cssc/internal/move/keepalivedconf"
 	"github.com/cssc-ha/cssc/levels"
@@ -23,7 +22,7 @@ import (
 func keepalivedSources(ctx context.Context, a *cli.App, base importer.Base) (sources []keepalived.Source) {
 	ctx, cancel := a.Limited(ctx, cli.CallTimeout)
 	defer cancel()
-	nodes := lists.Map(base.Config.Nodes, func(node config.Node) levels.NodeID { return node.Name })
+	nodes := config.NamesOf(base.Config.Nodes)
 	for i, answer := range askAll(ctx, a, nodes, migration.Request{Action: migration.Peek, Tool: "keepalived", WithFiles: true}) {
 		file := keepalived.DefaultFile
 		if answer.Err == nil {

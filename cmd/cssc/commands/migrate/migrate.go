@@ -5,7 +5,6 @@ package migrate
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -124,6 +123,11 @@ func migrateToolCommand(a *cli.App, tool oldTool) *cobra.Command {
 
 func (m *move) name() string { return "migrate " + m.Tool }
 
+// change returns the application of the file to the agreed configuration.
+func (m *move) change() configure.Change {
+	return configure.Change{Action: "apply", Source: m.source, Text: m.text, Base: &m.agreed.Generation}
+}
+
 func (m *move) run(ctx context.Context) error {
 	plan, err := m.prepare(ctx)
 	if err != nil {
@@ -140,9 +144,8 @@ func (m *move) run(ctx context.Context) error {
 		return m.PrintResult(document, "no changes: cssc has already taken over from %s\n", m.Tool)
 	case m.flags.isDryRun:
 		return m.PrintResult(document, "%s", m.PlanText("", plan))
-	case !m.AsksFirst(m.flags.yes) && !m.AsJSON:
-		m.Printf("%s", m.PlanText("", plan))
 	}
+	m.PrintUnasked(m.flags.yes, plan)
 	if err := m.ConfirmPlan(ctx, m.flags.yes, m.name(), plan); err != nil {
 		return err
 	}
@@ -172,7 +175,7 @@ func (m *move) prepare(ctx context.Context) (plan []string, err error) {
 	switch {
 	case m.command != nil:
 		return m.prepareResumed(ctx)
-	case errors.Is(missing, context.DeadlineExceeded), errors.Is(missing, dbusapi.ErrTimeout):
+	case cli.IsAny(missing, context.DeadlineExceeded, dbusapi.ErrTimeout):
 		return nil, cli.Fail(cli.Unreachable, missing, "all nodes must answer; see: cssc node list")
 	case missing != nil:
 		return nil, missing
@@ -187,7 +190,7 @@ func (m *move) prepareMove(ctx context.Context) (lines []string, err error) {
 	if err := m.tool.review(ctx, m); err != nil {
 		return nil, err
 	}
-	change := configure.Change{Action: "apply", Source: m.source, Text: m.text, Base: &m.agreed.Generation}
+	change := m.change()
 	if m.Next, err = config.Check(names.ConfigDir, string(m.text)); err != nil {
 		return nil, change.Refusal(cli.Fail(cli.Refused, err))
 	}
@@ -216,7 +219,7 @@ func (m *move) prepareMove(ctx context.Context) (lines []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	m.command = (&migration.Command{Plan: plan, MustDrill: m.flags.drills})
+	m.command = &migration.Command{Plan: plan, MustDrill: m.flags.drills}
 	if !m.flags.acceptsLosses {
 		m.before = m.Reports
 	}

@@ -22,8 +22,7 @@ func checkKept(plan *migration.Plan, before, now migration.Reports, nodes ...lev
 			continue
 		}
 		for _, ip := range before[node].IPs {
-			isListed := slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == ip })
-			if ip.IsGlobalUnicast() && !isListed && !slices.ContainsFunc(plan.Nodes, func(other levels.NodeID) bool {
+			if ip.IsGlobalUnicast() && !moves(plan, ip) && !slices.ContainsFunc(plan.Nodes, func(other levels.NodeID) bool {
 				return now[other] != nil && slices.Contains(now[other].IPs, ip) // also on lo
 			}) {
 				return fmt.Errorf("%s has left %s with %s; add it to the file, or give it up with --accept-losses", ip, node, plan.Tool)

@@ -23,7 +23,7 @@ func checksOfOneNode(next *config.Config, plan *migration.Plan, steps []levels.C
 
 				return node.Eligible && fails == (node.Name == plan.Group(own.Group).Holder)
 			}
-			if check.MayPassOnOne() && countEligible(next) > 1 && !slices.ContainsFunc(next.Nodes, contradicts) {
+			if check.MayPassOnOne() && next.CanFailOver() && !slices.ContainsFunc(next.Nodes, contradicts) {
 				found = append(found, check.Name)
 			}
 		}

@@ -23,7 +23,7 @@ type peerTry struct {
 // blocksClients reports whether the usual server of a port locks out a client that keeps connecting without a login, as sshd and MySQL do.
 func blocksClients(probe migration.Probe) bool {
 	const sshPort, mysqlPort = 22, 3306
-	target, _ := netip.ParseAddrPort(hostPort(probe))
+	target := targetOf(probe)
 
 	return target.Port() == sshPort || target.Port() == mysqlPort
 }
@@ -32,9 +32,8 @@ func blocksClients(probe migration.Probe) bool {
 func askPeers(ctx context.Context, a *cli.App, plan *migration.Plan, reports migration.Reports) map[string]peerTry {
 	targets := map[string]netip.AddrPort{}
 	for _, probe := range countedProbes(plan, reports) {
-		target, _ := netip.ParseAddrPort(hostPort(probe))
-		isMoved := slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == target.Addr() })
-		if isMoved && !blocksClients(probe) && len(targets) < migration.MaxTargets {
+		target := targetOf(probe)
+		if moves(plan, target.Addr()) && !blocksClients(probe) && len(targets) < migration.MaxTargets {
 			targets[probe.URL] = target
 		}
 	}
@@ -87,7 +86,7 @@ func checkPeers(ctx context.Context, a *cli.App, plan *migration.Plan, reports m
 	tries := askPeers(ctx, a, &remote, reports)
 	for _, probe := range remote.Probes {
 		if try, isKnown := tries[probe.URL]; isKnown && !try.isReached {
-			target, _ := netip.ParseAddrPort(hostPort(probe))
+			target := targetOf(probe)
 			holder := nodeList(holders(plan, reports, target.Addr()))
 
 			return cli.Failedf("%s has the address, but %s cannot connect to %s", holder, try.node, target).

@@ -37,7 +37,7 @@ func listedNodes(status *levels.Status) []levels.NodeID {
 
 // nodeNames returns the sorted names in the node table of a configuration.
 func nodeNames(c *config.Config) []levels.NodeID {
-	return slices.Sorted(slices.Values(lists.Map(c.Nodes, func(node config.Node) levels.NodeID { return node.Name })))
+	return slices.Sorted(slices.Values(config.NamesOf(c.Nodes)))
 }
 
 func refuse(hint, format string, args ...any) error {
@@ -86,8 +86,7 @@ func (f *facts) checkFile(plan *migration.Plan) error {
 	}
 	for _, old := range f.OldAddresses {
 		ip := old.IP.Addr()
-		isListed := slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == ip })
-		if !isListed && slices.ContainsFunc(plan.Nodes, func(node levels.NodeID) bool { return f.Reports[node].Has(planned(old)) }) {
+		if !moves(plan, ip) && slices.ContainsFunc(plan.Nodes, func(node levels.NodeID) bool { return f.Reports[node].Has(planned(old)) }) {
 			return refuse("add it to the file, or give it up with --accept-losses", "%s has the address %s, which the file lacks", f.Tool, ip)
 		}
 	}
@@ -156,6 +155,11 @@ func holders(plan *migration.Plan, reports migration.Reports, ip netip.Addr) []l
 	return lists.Filter(plan.Nodes, func(node levels.NodeID) bool { return reports[node] != nil && reports[node].Has(address) })
 }
 
+// moves reports whether the plan has the address.
+func moves(plan *migration.Plan, ip netip.Addr) bool {
+	return slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == ip })
+}
+
 // addressIn adds the interface that the plan has for an IP address.
 func addressIn(plan *migration.Plan, ip netip.Addr) migration.Address {
 	address, _ := lists.Find(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == ip })
@@ -211,7 +215,7 @@ func describe(f *facts, plan *migration.Plan, change []string) (lines []string) 
 		}
 		lines = append(lines, line)
 	}
-	backups := slices.DeleteFunc(slices.Clone(plan.Nodes), func(node levels.NodeID) bool {
+	backups := lists.Without(plan.Nodes, func(node levels.NodeID) bool {
 		return node == plan.Holder || !f.Reports[node].IsActive() && !f.Reports[node].IsEnabled()
 	})
 	if len(backups) > 0 {

@@ -21,6 +21,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/plaintext"
 	"github.com/cssc-ha/cssc/internal/decide/migration"
+	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -61,6 +62,13 @@ func hostPort(probe migration.Probe) string {
 	return net.JoinHostPort(parsed.Hostname(), cmp.Or(parsed.Port(), map[string]string{"http": "80", "https": "443"}[parsed.Scheme]))
 }
 
+// targetOf returns the address and port of a probe, or the zero value if its URL has a host name.
+func targetOf(probe migration.Probe) netip.AddrPort {
+	target, _ := netip.ParseAddrPort(hostPort(probe))
+
+	return target
+}
+
 // withoutSecrets returns the plan that the nodes save. A URL may not answer without its password or query, so only its port is kept.
 func withoutSecrets(plan *migration.Plan) *migration.Plan {
 	saved := *plan
@@ -93,7 +101,7 @@ func findProbes(ctx context.Context, plan *migration.Plan, reports migration.Rep
 			}
 		}
 	}
-	probes = probes[:min(len(probes), maxProbes)]
+	probes = lists.Head(probes, maxProbes)
 	var answering []migration.Probe
 	for i, err := range tryAll(ctx, plan, reports, probes) {
 		if err == nil {
@@ -111,9 +119,8 @@ func portsOn(report *migration.Report, ip netip.Addr) (ports []uint16) {
 			ports = append(ports, listener.Port())
 		}
 	}
-	slices.Sort(ports)
 
-	return slices.Compact(ports)
+	return lists.Union(ports)
 }
 
 // checkAnswers returns why a probe that counts does not answer.
@@ -123,7 +130,7 @@ func checkAnswers(ctx context.Context, plan *migration.Plan, reports migration.R
 		if err == nil {
 			continue
 		}
-		target, _ := netip.ParseAddrPort(hostPort(probes[i])) // no node has the zero address
+		target := targetOf(probes[i]) // no node has the zero address
 		switch nodes := holders(plan, reports, target.Addr()); {
 		case len(nodes) != 1, slices.Contains(reports[nodes[0]].Balanced, target):
 		case isBalanced(plan, reports, target):
@@ -164,10 +171,9 @@ func checkHolders(plan *migration.Plan, reports migration.Reports) error {
 // address on lo never leaves that node. One from a director passes its own IPVS table, and on the holder it has the virtual IP as its
 // source, so that a real server for direct routing answers to itself.
 func isInferred(plan *migration.Plan, reports migration.Reports, probe migration.Probe) bool {
-	target, _ := netip.ParseAddrPort(hostPort(probe))
-	isMoved := slices.ContainsFunc(plan.Addresses, func(a migration.Address) bool { return a.IP.Addr() == target.Addr() })
+	target := targetOf(probe)
 
-	return isMoved && (hasCopy(reports, addressIn(plan, target.Addr())) || isBalanced(plan, reports, target))
+	return moves(plan, target.Addr()) && (hasCopy(reports, addressIn(plan, target.Addr())) || isBalanced(plan, reports, target))
 }
 
 // isBalanced reports whether any node has a virtual service for the target.
@@ -190,7 +196,7 @@ func describeInferred(probes []migration.Probe) string {
 
 // checkOpen returns an error unless a node with the address reports the port as open.
 func checkOpen(plan *migration.Plan, reports migration.Reports, probe migration.Probe) error {
-	target, _ := netip.ParseAddrPort(hostPort(probe))
+	target := targetOf(probe)
 	for _, node := range holders(plan, reports, target.Addr()) {
 		if slices.ContainsFunc(slices.Concat(reports[node].Listeners, reports[node].Balanced), func(l netip.AddrPort) bool {
 			return l == target || l.Addr().IsUnspecified() && l.Port() == target.Port()
@@ -263,10 +269,5 @@ func try(ctx context.Context, target string) error {
 func publicURL(probe migration.Probe) string { return plaintext.PublicURL(probe.URL) }
 
 func describeProbes(probes []migration.Probe) string {
-	text := strings.Join(lists.Map(probes[:min(len(probes), maxShownProbes)], publicURL), ", ")
-	if len(probes) > maxShownProbes {
-		text += fmt.Sprintf(" and %d more", len(probes)-maxShownProbes)
-	}
-
-	return text
+	return diagnose.JoinFirst(lists.Map(probes, publicURL), maxShownProbes)
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
-	"github.com/cssc-ha/cssc/cmd/cssc/configure"
 	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/tomltext"
@@ -85,7 +84,7 @@ func (m *move) findUnfit(plan *migration.Plan, steps []levels.ConfigStep) error 
 	for i := range plan.Groups {
 		plan.Groups[i].Unfit = unfit(plan.Groups[i].Name)
 	}
-	if m.flags.drills && countEligible(&m.Next)-len(plan.AllUnfit()) < 2 {
+	if m.flags.drills && len(m.Next.EligibleNodes())-len(plan.AllUnfit()) < 2 {
 		return cli.Fail(cli.Refused, errNoDrill, "leave out --drill")
 	}
 
@@ -101,9 +100,9 @@ func (m *move) tryScripts(ctx context.Context) error {
 		return nil
 	}
 	m.Say("trying the check scripts")
-	tried, err := m.planApply(ctx, configure.Change{Action: "apply", Source: m.source, Text: m.text, Base: &m.agreed.Generation})
+	tried, err := m.planApply(ctx, m.change())
 	async.Sleep(ctx, stableTime) // keepalived exits a second after its signal
-	m.Reports, _ = m.inspect(ctx, plan.Nodes)
+	m.refresh(ctx)
 	if stopped := lists.Filter(plan.Nodes, func(node levels.NodeID) bool {
 		return before[node].IsActive() && m.Reports[node] != nil && !m.Reports[node].IsActive()
 	}); len(stopped) > 0 {
@@ -126,16 +125,11 @@ func (m *move) tryScripts(ctx context.Context) error {
 	return err
 }
 
-func countEligible(c *config.Config) int {
-	return lists.Count(c.Nodes, func(node config.Node) bool { return node.Eligible })
-}
-
 // isHoldingPair reports whether a configuration has neither a third voter nor another way to take over.
 func isHoldingPair(c *config.Config) bool {
 	const minVoters = 3
 
-	return c.Mastership.TwoNode == config.TwoNodeHold &&
-		lists.Count(c.NodesAndWitness(), func(node config.Node) bool { return node.Vote }) < minVoters
+	return c.Mastership.TwoNode == config.TwoNodeHold && len(c.Voters()) < minVoters
 }
 
 // excuseFailover says why the lack of a failover would be no loss, or returns "".
@@ -159,7 +153,7 @@ func (m *move) foreseeFailover(ctx context.Context, plan *migration.Plan) (lines
 		"then repeat the move; a FILE must be imported anew: cssc import " + m.Tool,
 	}
 	switch {
-	case countEligible(&m.Next) < 2:
+	case !m.Next.CanFailOver():
 		return nil, "only one node is eligible", []string{"set eligible = true for another [[node]]"}
 	case isHoldingPair(&m.Next):
 		return nil, "two nodes need a witness, or two_node in [mastership]", witness
@@ -207,7 +201,7 @@ func (m *move) testProbe(ctx context.Context, plan *migration.Plan, own *config.
 		return holder, "", nil
 	}
 	request := migration.Request{Action: migration.TestProbe, Tool: m.Tool, Plan: &migration.Plan{Addresses: held}}
-	reports, err := m.send(ctx, []levels.NodeID{standby}, request)
+	reports, err := send(ctx, m.App, []levels.NodeID{standby}, request)
 	if err == nil && reports[standby].ProbeFlaw != "" {
 		err = probeFlawError(reports[standby].ProbeFlaw)
 	}
@@ -362,11 +356,7 @@ func awaitFailover(ctx context.Context, a *cli.App, checks []config.HealthCheck,
 	}
 	limit := cmp.Or(a.Timeout, failoverTimeout+min(slowest, returnTimeout))
 
-	return cli.Poll(ctx, "a node that can take over", limit, func(*cli.Wait) (bool, error) {
-		err := checkFailover(ctx, a, unfit)
-
-		return err == nil, err
-	})
+	return retry(ctx, "a node that can take over", limit, func() error { return checkFailover(ctx, a, unfit) })
 }
 
 // checkFailover returns why the cluster would not survive the loss of its master. The vice must agree with the master, because it knows
@@ -378,7 +368,7 @@ func checkFailover(ctx context.Context, a *cli.App, unfit []levels.NodeID) error
 	}
 	why := whyNoFailover(master, unfit)
 	if master.Vice != "" {
-		vice, err := statusOf(ctx, a, master.Vice)
+		vice, err := a.NodeStatus(ctx, master.Vice)
 		if err != nil {
 			return errors.New(cmp.Or(why, err.Error()))
 		}

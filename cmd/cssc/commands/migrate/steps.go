@@ -39,8 +39,9 @@ func (m *move) carryOut(signaled context.Context, document Document) error {
 	defer stop()
 	for {
 		answered := len(m.Reports)
-		if m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes); len(m.Reports) < answered { // one late answer must not undo the move
-			m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes)
+		m.refresh(ctx)
+		if len(m.Reports) < answered { // one late answer must not undo the move
+			m.refresh(ctx)
 		}
 		m.noteRunning()
 		if signaled.Err() != nil && !m.command.IsBack {
@@ -71,7 +72,7 @@ func (m *move) noteFailure(ctx context.Context, step migration.Step, err error) 
 	wasBack := m.command.IsBack
 	isProof := step.Action == migration.Prove || step.Action == migration.Drill
 	if isProof {
-		m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes)
+		m.refresh(ctx)
 	}
 	m.command.Failed(step, m.Reports)
 	switch {
@@ -149,23 +150,22 @@ func (m *move) request(ctx context.Context, node levels.NodeID, action migration
 	if action == migration.Begin || action == migration.NoteUnfit {
 		request.Plan = withoutSecrets(m.command.Plan)
 	}
-	_, err := m.send(ctx, []levels.NodeID{node}, request)
+	_, err := send(ctx, m.App, []levels.NodeID{node}, request)
 
 	return err
 }
 
 // expect tells the nodes which addresses the next dry run may find on them, or none for nil. That run fails on a node that has missed it.
 func (m *move) expect(ctx context.Context, plan *migration.Plan) {
-	_, _ = m.send(ctx, slices.Collect(maps.Keys(m.Reports)), migration.Request{Action: migration.Expect, Tool: m.Tool, Plan: plan})
+	_, _ = send(ctx, m.App, slices.Collect(maps.Keys(m.Reports)), migration.Request{Action: migration.Expect, Tool: m.Tool, Plan: plan})
 }
 
 func (m *move) inspect(ctx context.Context, nodes []levels.NodeID) (migration.Reports, error) {
-	return m.send(ctx, nodes, migration.Request{Action: migration.Inspect, Tool: m.Tool})
+	return send(ctx, m.App, nodes, migration.Request{Action: migration.Inspect, Tool: m.Tool})
 }
 
-func (m *move) send(ctx context.Context, nodes []levels.NodeID, request migration.Request) (migration.Reports, error) {
-	return send(ctx, m.App, nodes, request)
-}
+// refresh replaces the reports. A node that does not answer has none afterwards.
+func (m *move) refresh(ctx context.Context) { m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes) }
 
 // recordProbe repeats the test of the probe while the old tool has the addresses. The agent passes a success on to the Apply, and
 // Prove finds a failure.
@@ -222,28 +222,27 @@ func (m *move) revert(ctx context.Context) error {
 		text = []byte(m.command.Plan.Previous)
 	}
 
-	return cli.Poll(ctx, "", answerTimeout, func(*cli.Wait) (bool, error) { // a failed service may cause an election
+	return retry(ctx, "", answerTimeout, func() error { // a failed service may cause an election
 		entry, err := cli.Ask(ctx, m.App, cli.CallTimeout, cli.AgreedEntry)
-		if err == nil {
-			now, invalid := config.Check(names.ConfigDir, entry.Text)
-			next := withEmptyGroups(string(text), now.GroupNames(), m.command.Plan)
-			if invalid == nil && len(now.Merged().Addresses) == 0 {
-				next = []byte(entry.Text)
-			}
-			err = m.applyText(ctx, next, &entry.Generation)
+		if err != nil {
+			return err
+		}
+		now, invalid := config.Check(names.ConfigDir, entry.Text)
+		next := withEmptyGroups(string(text), now.GroupNames(), m.command.Plan)
+		if invalid == nil && len(now.Merged().Addresses) == 0 {
+			next = []byte(entry.Text)
 		}
 
-		return err == nil, err
+		return m.applyText(ctx, next, &entry.Generation)
 	})
 }
 
 // drain waits until no node has a resource of cssc.
 func (m *move) drain(ctx context.Context) error {
-	return cli.Poll(ctx, "the resources to stop", lastStopTimeout, func(*cli.Wait) (bool, error) {
-		m.Reports, _ = m.inspect(ctx, m.command.Plan.Nodes)
-		err := m.checkOldToolServes()
+	return retry(ctx, "the resources to stop", lastStopTimeout, func() error {
+		m.refresh(ctx)
 
-		return err == nil, err
+		return m.checkOldToolServes()
 	})
 }
 

@@ -23,12 +23,12 @@ func nodeTable(a *cli.App, status *levels.Status, nodes []levels.NodeView) *cli.
 	if a.TerminalOut {
 		return narrowNodeTable(a, status, nodes)
 	}
-	g := &cli.Grid{Header: []string{
+	g := cli.NewGrid(
 		"NODE", "ROLE", "STATE", "TERM", "ELIGIBLE", "QUALIFIED", "ADDRESS", "SELF",
 		"LEVEL", "VOTE", "ALIVE", "HEARD", "IN-STEP", "VERSION", "WHY",
-	}}
+	)
 	for _, node := range nodes {
-		g.Add(cli.Printable(string(node.Node)), node.Role.String(), render.StateText(status, node),
+		g.Add(cli.Printable(node.Node), node.Role.String(), render.StateText(status, node),
 			cli.Decimal(node.Term), cli.YesNo(node.Eligible), cli.YesNo(node.Qualified),
 			cli.Printable(node.Address), cli.YesNo(node.Self), render.ReachedLevel(node.Reached, node.ReachedAny), cli.YesNo(node.Vote),
 			cli.YesNo(node.Alive), lastHeardText(a, node), cli.YesNo(node.InStep), cli.Printable(node.Version),
@@ -41,7 +41,7 @@ func nodeTable(a *cli.App, status *levels.Status, nodes []levels.NodeView) *cli.
 // narrowNodeTable returns the list for a terminal; it fits into 80 columns.
 func narrowNodeTable(a *cli.App, status *levels.Status, nodes []levels.NodeView) *cli.Grid {
 	p := a.Paint()
-	g := &cli.Grid{Header: []string{"NODE", "ROLE", "STATE", "LEVEL", "VOTE", "HEARD", "CONFIG", "VERSION", "ADDRESS"}}
+	g := cli.NewGrid("NODE", "ROLE", "STATE", "LEVEL", "VOTE", "HEARD", "CONFIG", "VERSION", "ADDRESS")
 	for _, node := range nodes {
 		config := "same"
 		switch {

@@ -28,7 +28,7 @@ func operationsCommand(a *cli.App) *cobra.Command {
 		NameOf:      func(operation levels.OperationView) string { return cli.Decimal(operation.ID) },
 		Completions: operationOffers,
 		Table: func(_ *levels.Status, operations []levels.OperationView) *cli.Grid {
-			g := &cli.Grid{Header: []string{"ID", "OPERATION", "NODE", "MODE", "BY", "STARTED", "TOOK", "RESULT", "STEP"}}
+			g := cli.NewGrid("ID", "OPERATION", "NODE", "MODE", "BY", "STARTED", "TOOK", "RESULT", "STEP")
 			for _, o := range operations {
 				took := a.Since(o.Started)
 				about := o.Step
@@ -36,7 +36,7 @@ func operationsCommand(a *cli.App) *cobra.Command {
 					took = cli.DurationText(o.Ended.Sub(o.Started))
 					about = o.Error
 				}
-				g.Add(cli.Decimal(o.ID), o.Kind.String(), cli.Printable(string(o.Node)), cli.UnlessZero(o.Mode), cli.Printable(o.By),
+				g.Add(cli.Decimal(o.ID), o.Kind.String(), cli.Printable(o.Node), cli.UnlessZero(o.Mode), cli.Printable(o.By),
 					a.Calendar(o.Started).Format(time.TimeOnly), took, o.Result.String(), cli.Printable(about))
 			}
 

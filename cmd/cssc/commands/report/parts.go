@@ -19,6 +19,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/report/bundle"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 	"github.com/cssc-ha/cssc/serfcmm/keyring"
@@ -133,7 +134,7 @@ func stateParts() []bundle.Part {
 	for prefix, dir := range dirs {
 		entries, _ := os.ReadDir(dir) // files.txt contains the error
 		entries = slices.DeleteFunc(entries, func(entry fs.DirEntry) bool { return !entry.Type().IsRegular() || !isReportedState(entry.Name()) })
-		for _, entry := range entries[:min(len(entries), maxStateFiles)] {
+		for _, entry := range lists.Head(entries, maxStateFiles) {
 			parts = append(parts, statePart(prefix+entry.Name(), filepath.Join(dir, entry.Name())))
 		}
 	}

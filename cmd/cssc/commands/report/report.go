@@ -68,7 +68,7 @@ func Command(app *cli.App, newRoot func(*cli.App) *cobra.Command) *cobra.Command
 				return cli.Usagef("report: --since %s: must not be negative", options.since)
 			}
 
-			return a.report(cmd.Context(), options, strings.Join(args, ""))
+			return a.report(cmd.Context(), options, cli.FirstArgument(args))
 		},
 	}
 	cmd.Flags().BoolVar(&options.all, "all", false, "also collect status, explanation and history of the other nodes")
@@ -270,7 +270,7 @@ func reportUnits(status *levels.Status) []string {
 	members := lists.AppendNew(nil, lists.Map(cmp.Or(status, &levels.Status{}).Members, func(m levels.MemberView) string { return m.Unit })...)
 	own := []string{names.AgentUnit, names.GuardUnit, names.LeaveUnit, names.StandaloneUnit}
 
-	return append(own, members[:min(len(members), cli.MaxMembers)]...)
+	return append(own, lists.Head(members, cli.MaxMembers)...)
 }
 
 // configParts lists the configuration files that the agent reads.

@@ -28,7 +28,7 @@ func membersCommand(a *cli.App) *cobra.Command {
 			return fmt.Sprintf("%s is a node, and members are the units of the levels; for that node and its services: cssc status %[1]s", name)
 		},
 		Table: func(status *levels.Status, members []levels.MemberView) *cli.Grid {
-			g := &cli.Grid{Header: []string{"UNIT", "TARGET", "OUTCOME", "REASON"}}
+			g := cli.NewGrid("UNIT", "TARGET", "OUTCOME", "REASON")
 			for _, member := range members {
 				g.Add(cli.Printable(member.Unit), member.Target.String(), memberCell(a, status, member), cli.Printable(member.Reason))
 			}
@@ -50,5 +50,5 @@ func memberCell(a *cli.App, status *levels.Status, member levels.MemberView) str
 		levels.ServiceRunning: levels.OutcomeDone, levels.ServiceFailed: levels.OutcomeFailed, levels.ServiceStopped: levels.OutcomeWaiting,
 	}[state], levels.OutcomeRunning)
 
-	return render.OutcomeMark(a.Paint(), mark) + " " + cli.Printable(string(state))
+	return render.OutcomeMark(a.Paint(), mark) + " " + cli.Printable(state)
 }

@@ -27,14 +27,14 @@ func registrationsCommand(a *cli.App) *cobra.Command {
 			}
 		},
 		Table: func(status *levels.Status, registrations []levels.Registration) *cli.Grid {
-			g := &cli.Grid{Header: []string{"ID", "COMPONENT", "SEQUENCE", "LEVEL", "CLIENT", "UNIT", "TIMEOUT", "ON-FAILURE", "INVOKED"}}
+			g := cli.NewGrid("ID", "COMPONENT", "SEQUENCE", "LEVEL", "CLIENT", "UNIT", "TIMEOUT", "ON-FAILURE", "INVOKED")
 			invoked := map[levels.RegistrationID]levels.Instant{}
 			for _, invocation := range status.Pending {
 				invoked[invocation.Registration.RequestedID()] = invocation.Started
 			}
 			for _, r := range registrations {
 				g.Add(cli.Decimal(r.ID), cli.Printable(r.Component), r.SequenceWord(), r.Position.Level.String(),
-					cli.Printable(string(r.Client)), cli.Printable(r.Unit), cli.UnlessZero(r.Timeout), cli.UnlessZero(r.OnFailure), a.Since(invoked[r.ID]))
+					cli.Printable(r.Client), cli.Printable(r.Unit), cli.UnlessZero(r.Timeout), cli.UnlessZero(r.OnFailure), a.Since(invoked[r.ID]))
 			}
 
 			return g

@@ -95,8 +95,6 @@ type attempt struct {
 
 // withMarkedGroups adds to a refusal the command for each other group in which the sequence is held, or has failed.
 func (t attempt) withMarkedGroups(ctx context.Context, a *cli.App, agent *cli.Agent, refusal error) error {
-	verb := t.verb
-	sequence := t.sequence
 	if !errors.Is(refusal, levels.ErrNotHeld) {
 		return refusal
 	}
@@ -106,8 +104,8 @@ func (t attempt) withMarkedGroups(ctx context.Context, a *cli.App, agent *cli.Ag
 	}
 	var hints []string
 	for _, group := range cli.GroupStatuses(ctx, a, a.OtherGroups(status)) {
-		if group.Err == nil && isMarked(group.Value, verb, sequence) {
-			hints = append(hints, fmt.Sprintf("it has failed in the group %s: cssc sequence %s %v --group %[1]s", group.Group, verb, sequence))
+		if group.Err == nil && t.isMarked(group.Value) {
+			hints = append(hints, fmt.Sprintf("it has failed in the group %s: cssc sequence %s %v --group %[1]s", group.Group, t.verb, t.sequence))
 		}
 	}
 	if len(hints) == 0 {
@@ -117,11 +115,11 @@ func (t attempt) withMarkedGroups(ctx context.Context, a *cli.App, agent *cli.Ag
 	return cli.Fail(cli.Refused, refusal, hints...)
 }
 
-func isMarked(status *levels.Status, verb string, sequence levels.Sequence) bool {
+func (t attempt) isMarked(status *levels.Status) bool {
 	isOfPromote := func(f levels.Fault) bool { return f.Kind == levels.FaultStart || f.Kind == levels.FaultPromote }
 	hasFailed := status.Barred != nil || status.Recovery.Standing.Lacked != 0 || slices.ContainsFunc(status.Faults, isOfPromote)
 
-	return diagnose.IsHeld(status) && status.Run.Sequence == sequence || verb == "retry" && sequence == levels.Promote && hasFailed
+	return diagnose.IsHeld(status) && status.Run.Sequence == t.sequence || t.verb == "retry" && t.sequence == levels.Promote && hasFailed
 }
 
 // heldSequence returns the sequence that is held now.

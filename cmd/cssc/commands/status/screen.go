@@ -8,6 +8,7 @@ import (
 
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -61,7 +62,7 @@ func attentionScreen(a *cli.App, status *levels.Status) string {
 }
 
 func runningOperations(status *levels.Status) []levels.OperationView {
-	return slices.DeleteFunc(slices.Clone(status.Operations), func(o levels.OperationView) bool { return o.Result != levels.ResultRunning })
+	return lists.Without(status.Operations, func(o levels.OperationView) bool { return o.Result != levels.ResultRunning })
 }
 
 // operationText describes an operation in one line.
@@ -131,7 +132,7 @@ func quorumText(p cli.Painter, status *levels.Status) string {
 // nodeGrid lists the nodes. indent begins each line.
 func nodeGrid(a *cli.App, status *levels.Status, indent string) *cli.Grid {
 	p := a.Paint()
-	g := &cli.Grid{Header: []string{indent + "NODE", "ROLE", "STATE", "LEVEL", "WHY"}}
+	g := cli.NewGrid(indent+"NODE", "ROLE", "STATE", "LEVEL", "WHY")
 	for _, node := range status.Nodes {
 		name := p.Name(node.Node)
 		level := otherReached(node)

@@ -115,7 +115,7 @@ func checksScreen(a *cli.App, rows []overviewRow) string {
 func overviewTable(a *cli.App, rows []overviewRow, name, about string) string {
 	const maxAbout = 32
 	p := a.Paint()
-	g := &cli.Grid{Header: []string{name, "STATE", "NODE", about, "WHY"}}
+	g := cli.NewGrid(name, "STATE", "NODE", about, "WHY")
 	for _, row := range rows {
 		if text := []rune(row.about); len(text) > maxAbout {
 			row.about = string(text[:maxAbout-1]) + "…"

@@ -128,9 +128,7 @@ func notANode(ctx context.Context, a *cli.App, here *levels.Status, name string,
 
 // nodeStatus returns the status of another node and prints its name as the source.
 func nodeStatus(ctx context.Context, a *cli.App, here *levels.Status, name string) (*levels.Status, error) {
-	there, err := cli.Ask(ctx, a, cli.CallTimeout, func(ctx context.Context, agent *cli.Agent) (*levels.Status, error) {
-		return agent.NodeStatus(ctx, name)
-	})
+	there, err := a.NodeStatus(ctx, levels.NodeID(name))
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%s: shown as last known on %s: %w", name, here.Node, err)

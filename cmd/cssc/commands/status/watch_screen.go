@@ -14,6 +14,7 @@ import (
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/render"
 	"github.com/cssc-ha/cssc/cmd/cssc/screen"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/explain/diagnose"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -168,7 +169,7 @@ func (f *fullScreen) readBusyNodes(ctx context.Context, status *levels.Status) (
 	ctx, cancel := context.WithTimeout(ctx, cli.NodeTimeout)
 	defer cancel()
 	nodes := diagnose.NodeNames(status.Nodes, func(node levels.NodeView) bool { return !node.Self && node.Alive && isBusy(node, status) })
-	for _, there := range cli.AskAll(ctx, f.app, nodes[:min(len(nodes), maxOtherRuns)], cli.StatusOfNode) {
+	for _, there := range cli.AskAll(ctx, f.app, lists.Head(nodes, maxOtherRuns), cli.StatusOfNode) {
 		if there.Err == nil && there.Value.Run != nil {
 			list = append(list, there.Value)
 		}

@@ -77,7 +77,7 @@ func witnessRemoveCommand(a *cli.App) *cobra.Command {
 	}
 
 	return configure.EditCommand(a, "most of the remaining voters are unreachable, or ", cmd, func(args []string) (edit.Edit, error) {
-		return edit.RemoveWitness(strings.TrimSpace(strings.Join(args, ""))), nil
+		return edit.RemoveWitness(strings.TrimSpace(cli.FirstArgument(args))), nil
 	})
 }
 

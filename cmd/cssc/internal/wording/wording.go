@@ -206,5 +206,5 @@ func replace(plan []string, pairs ...string) []string {
 		plan = lists.Map(plan, func(line string) string { return pattern.ReplaceAllString(line, template) })
 	}
 
-	return lists.Filter(plan, func(line string) bool { return line != "" })
+	return lists.Except(plan, "")
 }

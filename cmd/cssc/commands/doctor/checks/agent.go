@@ -257,7 +257,7 @@ func nodes(f Facts) []Result {
 		case f.Agent.Value.Master != "" && node.State == levels.StateUp && !diagnose.CannotVote(node) && (other.Master == "" || node.Suspect):
 			results = append(results, checkUnheard(f, other))
 		default:
-			for _, problem := range slices.DeleteFunc(slices.Clone(other.Attention), isOutdated) {
+			for _, problem := range lists.Without(other.Attention, isOutdated) {
 				there := fmt.Sprintf("on %s: ", other.Node)
 				results = append(results, ofProblem(problem.Kind, there+problem.Text, there+"cssc explain"))
 			}
@@ -353,6 +353,6 @@ func missedCallbacks(f Facts) []Result {
 	a := &f.Agent.Value
 
 	return lists.FilterMap(a.MissedCallbacks, func(missed levels.MissedCallback) (Result, bool) {
-		return Result{Verdict: Pass, IsNote: true, Text: diagnose.MissedText(a.Node, missed)}, !missed.IsUnreachable
+		return note("%s", diagnose.MissedText(a.Node, missed)), !missed.IsUnreachable
 	})
 }

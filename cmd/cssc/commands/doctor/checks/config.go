@@ -136,13 +136,12 @@ func voters(f Facts) []Result {
 	if problem, ok := lists.Find(c.Warnings, func(p config.Problem) bool { return p.Key == votersKey }); ok {
 		return []Result{warn(problem.Text, "details: cssc-safety(7), cssc.toml(5)")}
 	}
-	count := lists.Count(c.NodesAndWitness(), func(node config.Node) bool { return node.Vote })
-	eligible := lists.Count(c.Nodes, func(node config.Node) bool { return node.Eligible })
+	eligible := len(c.EligibleNodes())
 	if eligible == 1 {
 		return []Result{warn("only one node is eligible: no node can take over from it", "set eligible = true for another node")}
 	}
 
-	return []Result{pass("%d voters, %d eligible nodes", count, eligible)}
+	return []Result{pass("%d voters, %d eligible nodes", len(c.Voters()), eligible)}
 }
 
 // limits checks that the time limits nest: those of the configuration, of cssc-leave.service, and
@@ -270,5 +269,5 @@ func ignoredKeys(f Facts) []Result {
 		return nil
 	}
 
-	return []Result{{Verdict: Pass, IsNote: true, Text: "these keys of [compat] have no effect: " + strings.Join(keys, ", ")}}
+	return []Result{note("these keys of [compat] have no effect: %s", strings.Join(keys, ", "))}
 }

@@ -33,7 +33,7 @@ func healthy() Facts {
 			Window:  Fact[time.Duration]{Value: time.Hour}, StopTimeout: Fact[time.Duration]{Value: time.Minute},
 			AgentWatchdog: Fact[time.Duration]{Value: 10 * time.Second}, GuardWatchdog: Fact[time.Duration]{Value: 500 * time.Millisecond},
 			GuardActive: Fact[string]{Value: "active"}, HardwareWatchdog: Fact[time.Duration]{Value: 20 * time.Second},
-			Targets: yes, Synchronized: yes, BusPolicy: yes, PolkitActions: yes, Polkit: yes, PersistentJournal: yes,
+			Targets: true, Synchronized: yes, BusPolicy: true, PolkitActions: true, Polkit: yes, PersistentJournal: true,
 			StateSpace: room, RunSpace: room, MTU: Fact[int]{Value: 1500},
 		},
 		Members: Fact[[]Member]{Value: []Member{
@@ -165,7 +165,7 @@ func faultCases() []faultCase {
 		{"only the programs", func(f *Facts) { f.Host.Enabled["cssc-agent.service"] = Fact[string]{Value: "not-found"} }, []string{
 			"boot fail cssc-agent.service is not installed: the programs alone are not enough → install the package",
 		}},
-		{"generator denied", func(f *Facts) { f.Host.Targets.Value, f.Host.SELinux = false, true }, []string{
+		{"generator denied", func(f *Facts) { f.Host.Targets, f.Host.SELinux = false, true }, []string{
 			"units fail the targets of the levels are missing: cssc-generator has not written them → systemctl daemon-reload; then: journalctl -b -t cssc-generator; SELinux may deny",
 		}},
 		{"firewalld", func(f *Facts) {
@@ -370,15 +370,15 @@ func faultCases() []faultCase {
 			"no watchdogs", func(f *Facts) { f.Host.AgentWatchdog.Value, f.Host.HardwareWatchdog.Value = 0, 0 },
 			[]string{"watchdog warn systemd does not detect a hung agent", "watchdog warn no hardware watchdog is set"},
 		},
-		{"no policy", func(f *Facts) { f.Host.BusPolicy.Value = false }, []string{"bus fail the bus policy org.cssc.Agent1.conf is not installed"}},
-		{"no actions", func(f *Facts) { f.Host.PolkitActions.Value = false }, []string{"bus warn polkit does not know the actions"}},
+		{"no policy", func(f *Facts) { f.Host.BusPolicy = false }, []string{"bus fail the bus policy org.cssc.Agent1.conf is not installed"}},
+		{"no actions", func(f *Facts) { f.Host.PolkitActions = false }, []string{"bus warn polkit does not know the actions"}},
 		{"no polkit", func(f *Facts) { f.Host.Polkit.Value = false }, nil},
 		{"full", func(f *Facts) { f.Host.RunSpace.Value.FreeBytes = 1 << 20 }, []string{"state fail /run/cssc is full: 1 MiB"}},
 		{"no inodes", func(f *Facts) { f.Host.StateSpace.Value.FreeInodes = 3 }, []string{"state fail /var/lib/cssc is full"}},
 		{"nearly full", func(f *Facts) { f.Host.StateSpace.Value.FreeBytes = 32 << 20 }, []string{"state warn /var/lib/cssc is nearly full: 32 MiB"}},
 		{"damaged", func(f *Facts) { f.Host.Damaged = []string{"/var/lib/cssc/vote.damaged-1"} }, []string{"state warn a damaged state file was set aside: /var/lib/cssc/vote.damaged-1"}},
 		{"hidden state", func(f *Facts) { f.Host.IsStateHidden = true }, []string{"state skip damaged state files"}},
-		{"volatile journal", func(f *Facts) { f.Host.PersistentJournal.Value = false }, []string{"journal warn the journal is not persistent"}},
+		{"volatile journal", func(f *Facts) { f.Host.PersistentJournal = false }, []string{"journal warn the journal is not persistent"}},
 		{"small packets", func(f *Facts) { f.Host.MTU.Value = 1280 }, []string{"network warn MTU 1280"}},
 		{"no systemd", func(f *Facts) { f.Host.MarkUnknown("no bus"); f.Host.Enabled = nil }, []string{
 			"boot skip what starts at boot", "versions skip the version of systemd not checked: systemd does not answer: no bus", "clock skip clock synchronization", "logind skip InhibitDelayMaxSec= of logind not checked: systemd does not answer",

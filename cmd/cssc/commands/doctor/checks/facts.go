@@ -132,14 +132,16 @@ type Host struct {
 	// Synchronized means that the system clock is synchronized.
 	Synchronized Fact[bool]
 	// Targets means that systemd has the generated targets. SELinux means that it enforces its policy.
-	Targets Fact[bool]
+	Targets bool
 	SELinux bool
 	// Firewalld means that firewalld filters this node's packets.
 	Firewalld Fact[bool]
-	// BusPolicy and PolkitActions mean that the files are installed; Polkit, that polkit is.
-	BusPolicy, PolkitActions, Polkit Fact[bool]
+	// BusPolicy and PolkitActions mean that the files are installed.
+	BusPolicy, PolkitActions bool
+	// Polkit means that polkit is installed.
+	Polkit Fact[bool]
 	// PersistentJournal means that the journal survives a reboot.
-	PersistentJournal Fact[bool]
+	PersistentJournal bool
 	// StateSpace and RunSpace describe the file systems of /var/lib/cssc and /run/cssc.
 	StateSpace, RunSpace Fact[freespace.Space]
 	// Damaged lists the damaged state files. Standalone means that the marker for a stand-alone

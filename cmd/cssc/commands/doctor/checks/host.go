@@ -1,6 +1,7 @@
 package checks
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -14,11 +15,8 @@ import (
 
 // logind checks that logind allows enough time for a shutdown.
 func logind(f Facts) []Result {
-	switch {
-	case !f.Host.Window.ok():
-		return []Result{skip("InhibitDelayMaxSec= of logind", f.Host.Window.Why)}
-	case !f.Config.ok():
-		return []Result{skip("InhibitDelayMaxSec= of logind", f.Config.Why)}
+	if why := cmp.Or(f.Host.Window.Why, f.Config.Why); why != "" {
+		return []Result{skip("InhibitDelayMaxSec= of logind", why)}
 	}
 	for _, problem := range config.Verify(f.Config.Value, f.Host.Window.Value, 0) {
 		if problem.Key == "InhibitDelayMaxSec" {
@@ -31,14 +29,10 @@ func logind(f Facts) []Result {
 	results := []Result{pass("logind allows %v for a shutdown, which may take %v",
 		f.Host.Window.Value, f.Config.Value.Shutdown.Timeout+f.Config.Value.Shutdown.Margin)}
 	for _, holder := range f.Host.Delayers { // no warning, because unattended-upgrades always holds one, and releases it at once
-		note := pass("a shutdown without --force waits up to %v for the inhibitor of %s", f.Host.Window.Value, holder)
-		note.IsNote = true
-		results = append(results, note)
+		results = append(results, note("a shutdown without --force waits up to %v for the inhibitor of %s", f.Host.Window.Value, holder))
 	}
 	for _, holder := range f.Host.Blockers {
-		note := pass("a shutdown without --force is refused for the inhibitor of %s", holder)
-		note.IsNote = true
-		results = append(results, note)
+		results = append(results, note("a shutdown without --force is refused for the inhibitor of %s", holder))
 	}
 
 	return results
@@ -47,7 +41,7 @@ func logind(f Facts) []Result {
 // unitGraph reports the findings of cssc verify about the unit dependencies.
 func unitGraph(f Facts) []Result {
 	var results []Result
-	if f.Host.Targets.ok() && !f.Host.Targets.Value {
+	if !f.Host.Targets {
 		do := []string{"systemctl daemon-reload; then: journalctl -b -t cssc-generator"}
 		if f.Host.SELinux {
 			do = append(do, "SELinux may deny generators that it does not know: ausearch -m avc -c cssc-generator",
@@ -62,7 +56,7 @@ func unitGraph(f Facts) []Result {
 		results = append(results, pass("members are started by their level only, and no ordering contradicts the levels"))
 	}
 	for _, text := range f.UnitNotes {
-		results = append(results, Result{Verdict: Pass, IsNote: true, Text: text})
+		results = append(results, note("%s", text))
 	}
 
 	return results
@@ -132,23 +126,17 @@ func watchdog(f Facts) []Result {
 
 // bus checks that the D-Bus policy and the polkit actions are installed.
 func bus(f Facts) []Result {
-	var results []Result
-	switch policy := f.Host.BusPolicy; {
-	case !policy.ok():
-		results = append(results, skip("the bus policy", policy.Why))
-	case !policy.Value:
-		results = append(results, fail("the bus policy org.cssc.Agent1.conf is not installed: "+
-			"the agent cannot own its bus name, or any user could",
-			"reinstall the package, then run: systemctl reload dbus"))
-	default:
-		results = append(results, pass("the bus policy is installed"))
+	results := []Result{pass("the bus policy is installed")}
+	if !f.Host.BusPolicy {
+		results[0] = fail("the bus policy org.cssc.Agent1.conf is not installed: the agent cannot own its bus name, or any user could",
+			"reinstall the package, then run: systemctl reload dbus")
 	}
 	switch {
 	case !f.Host.Polkit.ok():
 		return append(results, skip("polkit", f.Host.Polkit.Why))
 	case !f.Host.Polkit.Value:
 		return append(results, pass("polkit is not installed: only root may control the cluster"))
-	case !f.Host.PolkitActions.ok() || !f.Host.PolkitActions.Value:
+	case !f.Host.PolkitActions:
 		return append(results, warn("polkit does not know the actions of cssc: only root may control the cluster",
 			"reinstall the package; it contains /usr/share/polkit-1/actions/org.cssc.agent1.policy"))
 	default:
@@ -196,15 +184,12 @@ func state(f Facts) []Result {
 
 // journal checks that the journal survives a reboot.
 func journal(f Facts) []Result {
-	switch kept := f.Host.PersistentJournal; {
-	case !kept.ok():
-		return []Result{skip("the journal", kept.Why)}
-	case !kept.Value:
+	if !f.Host.PersistentJournal {
 		return []Result{warn("the journal is not persistent: its messages are lost at every reboot",
 			"mkdir -p /var/log/journal; systemctl restart systemd-journald")}
-	default:
-		return []Result{pass("the journal is persistent")}
 	}
+
+	return []Result{pass("the journal is persistent")}
 }
 
 // Gossip packets have up to gossipSize bytes; headers are those of IPv6 and UDP.

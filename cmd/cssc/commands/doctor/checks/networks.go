@@ -35,8 +35,8 @@ func networks(f Facts) []Result {
 			"check the cables and switches of that network, and on each of these nodes: cssc doctor",
 			"check that their firewalls allow the cluster port on that network, for TCP and UDP").withKind(levels.ProblemNetworkSilent))
 	}
-	for _, note := range f.NetworkNotes {
-		results = append(results, Result{Verdict: Pass, IsNote: true, Text: note})
+	for _, text := range f.NetworkNotes {
+		results = append(results, note("%s", text))
 	}
 
 	return results

@@ -79,7 +79,7 @@ func masterOfOthers(f Facts) (master levels.NodeID, followers string) {
 		return master, "answers over TCP"
 	}
 
-	return master, "leads " + joined(slices.DeleteFunc(names, func(name levels.NodeID) bool { return name == master }))
+	return master, "leads " + joined(lists.Except(names, master))
 }
 
 // checkLoss describes what happens if the node is lost now.

@@ -58,6 +58,11 @@ func pass(format string, args ...any) Result {
 	return Result{Verdict: Pass, Text: fmt.Sprintf(format, args...)}
 }
 
+// note is a pass that a terminal shows without --all.
+func note(format string, args ...any) Result {
+	return Result{Verdict: Pass, IsNote: true, Text: fmt.Sprintf(format, args...)}
+}
+
 func warn(text string, do ...string) Result { return Result{Verdict: Warn, Text: text, Do: do} }
 
 func fail(text string, do ...string) Result { return Result{Verdict: Fail, Text: text, Do: do} }

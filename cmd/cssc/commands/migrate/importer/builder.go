@@ -272,6 +272,31 @@ func (b *Builder) Notef(kind Kind, place Place, format string, args ...any) {
 	}
 }
 
+// Samef notes what behaves as before.
+func (b *Builder) Samef(place Place, format string, args ...any) {
+	b.Notef(Same, place, format, args...)
+}
+
+// Differsf notes what behaves differently.
+func (b *Builder) Differsf(place Place, format string, args ...any) {
+	b.Notef(Differs, place, format, args...)
+}
+
+// Faultf notes a mistake in the old configuration.
+func (b *Builder) Faultf(place Place, format string, args ...any) {
+	b.Notef(Fault, place, format, args...)
+}
+
+// Lostf notes what the translation lacks.
+func (b *Builder) Lostf(place Place, format string, args ...any) {
+	b.Notef(Lost, place, format, args...)
+}
+
+// Todof notes what the operator must do.
+func (b *Builder) Todof(place Place, format string, args ...any) {
+	b.Notef(Todo, place, format, args...)
+}
+
 // Result returns the translation, or an error if cssc refuses it as a whole.
 func (b *Builder) Result() (Result, error) {
 	if err := b.check(b.text); err != nil {

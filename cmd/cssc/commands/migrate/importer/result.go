@@ -90,7 +90,7 @@ type Result struct {
 
 // Of returns the findings of one kind.
 func (r Result) Of(kind Kind) []Finding {
-	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Kind != kind })
+	return lists.Without(r.Findings, func(f Finding) bool { return f.Kind != kind })
 }
 
 // IsComplete reports whether nothing is lost.

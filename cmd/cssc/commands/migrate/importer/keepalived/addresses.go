@@ -31,23 +31,22 @@ func (t *translation) writeAddresses() {
 	if t.owners == nil {
 		t.owners = map[netip.Addr]*router{}
 	}
-	seen := t.owners
 	for _, a := range t.base.Config.Merged().Addresses {
-		seen[a.IP.Addr()] = nil
+		t.owners[a.IP.Addr()] = nil
 	}
 	for _, r := range t.routers {
-		t.writeAddressesOf(r, seen)
+		t.writeAddressesOf(r)
 		if r.vmac != nil {
-			t.Notef(importer.Differs, r.vmac.Place, "the virtual MAC is the same, but its interface %s gets a name that begins with cssc; "+
+			t.Differsf(r.vmac.Place, "the virtual MAC is the same, but its interface %s gets a name that begins with cssc; "+
 				"check firewall rules and scripts", r.vmacName())
 		}
 	}
-	if len(seen) == 0 {
-		t.Notef(importer.Todo, t.routers[0].Place,
+	if len(t.owners) == 0 {
+		t.Todof(t.routers[0].Place,
 			"no instance has an address for cssc migrate to take over; stop and disable keepalived on all nodes, then run: cssc apply FILE")
 	}
-	if len(seen) > movedAtOnce && len(t.routers) > 0 && t.base.Config.Limits.ARPRate == 0 {
-		t.writeARPRate(t.routers[0].Place, len(seen))
+	if len(t.owners) > movedAtOnce && len(t.routers) > 0 && t.base.Config.Limits.ARPRate == 0 {
+		t.writeARPRate(t.routers[0].Place, len(t.owners))
 	}
 }
 
@@ -55,25 +54,25 @@ func (t *translation) writeAddresses() {
 func (t *translation) writeARPRate(at importer.Place, count int) {
 	isPaced := slices.ContainsFunc(t.machines, func(m *machine) bool { return m.pacesAnnouncements })
 	if !isPaced && t.Set("limits", importer.F("arp_rate", addressunit.MaxARPRate)) == nil {
-		t.Notef(importer.Same, at, "arp_rate = %d: all %d addresses are announced at once", addressunit.MaxARPRate, count)
+		t.Samef(at, "arp_rate = %d: all %d addresses are announced at once", addressunit.MaxARPRate, count)
 
 		return
 	}
-	t.Notef(importer.Differs, at, "about ten of the %d addresses are announced each second; if the switch allows more, raise limits.arp_rate",
+	t.Differsf(at, "about ten of the %d addresses are announced each second; if the switch allows more, raise limits.arp_rate",
 		count)
 }
 
-func (t *translation) writeAddressesOf(r *router, seen map[netip.Addr]*router) {
+func (t *translation) writeAddressesOf(r *router) {
 	var order []placement
 	byPlace := map[placement][]address{}
 	for _, i := range r.all {
 		for _, a := range i.addresses {
-			if !t.isNew(r, a, seen) {
+			if !t.isNew(r, a) {
 				continue
 			}
 			p := t.place(r, i, a)
 			if a.ip.Addr().Is6() && !a.ip.IsSingleIP() && a.isDeprecated {
-				t.Notef(importer.Differs, a.Place, "%s is deprecated only while the node has an address of its own in that network", a.ip)
+				t.Differsf(a.Place, "%s is deprecated only while the node has an address of its own in that network", a.ip)
 			}
 			if !a.ip.Addr().IsGlobalUnicast() { // its refusal would split the list
 				t.writeAddressList(r, p, []address{a})
@@ -91,26 +90,26 @@ func (t *translation) writeAddressesOf(r *router, seen map[netip.Addr]*router) {
 	}
 }
 
-func (t *translation) isNew(r *router, a address, seen map[netip.Addr]*router) bool {
-	owner, isSeen := seen[a.ip.Addr()]
+func (t *translation) isNew(r *router, a address) bool {
+	owner, isSeen := t.owners[a.ip.Addr()]
 	switch {
-	case !isSeen && len(seen) >= maxAddresses:
-		t.Notef(importer.Lost, a.Place, "%s: more than %d addresses; route a network to one address instead", a.ip, maxAddresses)
+	case !isSeen && len(t.owners) >= maxAddresses:
+		t.Lostf(a.Place, "%s: more than %d addresses; route a network to one address instead", a.ip, maxAddresses)
 
 		return false
 	case !isSeen:
-		seen[a.ip.Addr()] = r
+		t.owners[a.ip.Addr()] = r
 		if slices.ContainsFunc(r.all, func(i *instance) bool { return !i.has(a) }) {
-			t.Notef(importer.Fault, a.Place, "%s is not in all files of instance %s; now every node can get it", a.ip, r.name)
+			t.Faultf(a.Place, "%s is not in all files of instance %s; now every node can get it", a.ip, r.name)
 		}
 	case owner == nil:
 		if group := t.base.Config.Owners()["address "+a.ip.Addr().String()]; group != t.Group {
 			t.RefuseGroupsf("the cluster has %s in %s", a.ip, config.DescribeGroup(group))
 		}
 		t.hasMasterAddress = t.hasMasterAddress || !r.isVice
-		t.Notef(importer.Same, a.Place, "the cluster has %s already, and its entry stays as it is", a.ip)
+		t.Samef(a.Place, "the cluster has %s already, and its entry stays as it is", a.ip)
 	case owner != r:
-		t.Notef(importer.Fault, a.Place, "%s is also in instance %s, which keeps it", a.ip, owner.name)
+		t.Faultf(a.Place, "%s is also in instance %s, which keeps it", a.ip, owner.name)
 	}
 
 	return !isSeen
@@ -131,10 +130,10 @@ func (t *translation) place(r *router, i *instance, a address) placement {
 		switch {
 		case at < 0 || other.deviceOf(other.addresses[at]) == i.deviceOf(a):
 		case a.ip.IsSingleIP():
-			t.Notef(importer.Lost, other.addresses[at].Place,
+			t.Lostf(other.addresses[at].Place,
 				"%s is on %s on all nodes now; write the length of its network and remove interface, so that each node finds its own", a.ip, p.device)
 		default:
-			t.Notef(importer.Differs, a.Place, "the interfaces of the nodes differ, so each takes the one that is in the network of %s", a.ip)
+			t.Differsf(a.Place, "the interfaces of the nodes differ, so each takes the one that is in the network of %s", a.ip)
 			p.device = ""
 		}
 	}
@@ -162,9 +161,9 @@ func (t *translation) writeAddressList(r *router, p placement, list []address) {
 		if len(ips) > 3 {
 			ips = []string{fmt.Sprintf("%s and %d more", ips[0], len(ips)-1)}
 		}
-		t.Notef(importer.Same, list[0].Place, "the %s has %s", role, strings.Join(ips, ", "))
+		t.Samef(list[0].Place, "the %s has %s", role, strings.Join(ips, ", "))
 	case len(list) == 1:
-		t.Notef(importer.Lost, list[0].Place, "address %s: %v", ips[0], err)
+		t.Lostf(list[0].Place, "address %s: %v", ips[0], err)
 	default:
 		t.writeAddressList(r, p, list[:len(list)/2])
 		t.writeAddressList(r, p, list[len(list)/2:])
@@ -180,7 +179,7 @@ func (t *translation) writeRouting() {
 
 // routingWords returns a route or a rule in the words of [routing].
 func (t *translation) routingWords(key string, m *machine, s *statement) []string {
-	words := slices.DeleteFunc(slices.Clone(s.words), func(word string) bool { return word == "no_track" })
+	words := lists.Without(s.words, func(word string) bool { return word == "no_track" })
 	if key == "routes" {
 		return t.routeWithoutVMAC(m, s.Place, words)
 	}
@@ -201,12 +200,12 @@ func (t *translation) writeRoutes(key string, of func(*instance) []*statement, p
 				text := strings.Join(words, " ")
 				switch entry, err := parse(text); {
 				case err != nil:
-					t.Notef(importer.Lost, s.Place, "virtual_%s: %v", key, err)
+					t.Lostf(s.Place, "virtual_%s: %v", key, err)
 				case seen[entry]:
 				case r.isVice || i != r.instance:
-					t.Notef(importer.Lost, s.Place, "virtual_%s: only the master has them, the same on every node; run ip(8) in a [[hook]]", key)
+					t.Lostf(s.Place, "virtual_%s: only the master has them, the same on every node; run ip(8) in a [[hook]]", key)
 				case i.machine.selectsVMAC(words):
-					t.Notef(importer.Lost, s.Place, "virtual_rules: no rule can select the interface of a virtual MAC; select by from or to instead")
+					t.Lostf(s.Place, "virtual_rules: no rule can select the interface of a virtual MAC; select by from or to instead")
 				default:
 					t.noteNodeIn(s.Place, text)
 					seen[entry] = true
@@ -225,9 +224,9 @@ func (t *translation) writeRoutes(key string, of func(*instance) []*statement, p
 	err := t.setRouting(importer.F(key, texts))
 	for _, at := range places {
 		if err != nil {
-			t.Notef(importer.Lost, at, "virtual_%s: %v", key, err)
+			t.Lostf(at, "virtual_%s: %v", key, err)
 		} else {
-			t.Notef(importer.Same, at, "virtual_%s: the line follows the master", key)
+			t.Samef(at, "virtual_%s: the line follows the master", key)
 		}
 	}
 }

@@ -41,14 +41,14 @@ func (r *reader) balancing(block int, s *statement) bool {
 	case !slices.Contains(strings.Fields(words), keyword):
 		return false
 	case !r.balances():
-		r.Notef(importer.Same, s.Place, "%s: without a virtual_server, keepalived balances no load", keyword)
+		r.Samef(s.Place, "%s: without a virtual_server, keepalived balances no load", keyword)
 	case syncFollowsInstance(s):
-		r.Notef(importer.Lost, s.Place, "%s follows a VRRP instance, so a failover would break established connections; "+
+		r.Lostf(s.Place, "%s follows a VRRP instance, so a failover would break established connections; "+
 			"on all nodes, write it in global_defs without one: lvs_sync_daemon %.40s id 1", keyword, s.word(1))
 	case keyword == "virtual_server":
 		r.noteSuspension(s)
 	default:
-		r.Notef(importer.Same, s.Place, "%s: keepalived still reads this, in %s", keyword, names.IPVSUnit)
+		r.Samef(s.Place, "%s: keepalived still reads this, in %s", keyword, names.IPVSUnit)
 	}
 
 	return true
@@ -68,7 +68,7 @@ func syncFollowsInstance(s *statement) bool {
 func (r *reader) noteSuspension(server *statement) {
 	for _, s := range server.block {
 		if s.keyword() == "ha_suspend" {
-			r.Notef(importer.Differs, s.Place, "ha_suspend: a node that has had the address may go on checking the real servers without it")
+			r.Differsf(s.Place, "ha_suspend: a node that has had the address may go on checking the real servers without it")
 		}
 	}
 }
@@ -84,11 +84,11 @@ func (t *translation) writeBalancer() {
 	}
 	for _, m := range t.machines {
 		if !m.balances() {
-			t.Notef(importer.Lost, m.Place, "this file has no virtual_server, but %s runs on all nodes; copy the one of %s", names.IPVSUnit, at)
+			t.Lostf(m.Place, "this file has no virtual_server, but %s runs on all nodes; copy the one of %s", names.IPVSUnit, at)
 		}
 	}
 	if t.add(at, "virtual_server", "service", importer.F("unit", names.IPVSUnit), importer.F("role", config.RoleAll)) {
-		t.Notef(importer.Differs, at, "virtual_server: keepalived goes on balancing on all nodes, without VRRP, as %[1]s; "+
+		t.Differsf(at, "virtual_server: keepalived goes on balancing on all nodes, without VRRP, as %[1]s; "+
 			"keep it installed, and after a change of %[2]s run: systemctl reload %[1]s", names.IPVSUnit, DefaultFile)
 	}
 }

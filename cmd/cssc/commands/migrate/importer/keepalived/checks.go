@@ -47,12 +47,12 @@ func (t *translation) writeChecks() (hasMinor bool) {
 		}
 	}
 	if removesAddresses {
-		t.Notef(importer.Differs, importer.Place{},
+		t.Differsf(importer.Place{},
 			"if a check without a weight fails on all nodes, keepalived removes the addresses, but cssc leaves them on the master")
 	}
 	delete(penalties, 0)
 	if len(penalties) > 1 {
-		t.Notef(importer.Differs, importer.Place{}, "if minor checks fail on several nodes, their number decides, not the sum of their weights")
+		t.Differsf(importer.Place{}, "if minor checks fail on several nodes, their number decides, not the sum of their weights")
 	}
 
 	return len(penalties) > 0
@@ -61,10 +61,10 @@ func (t *translation) writeChecks() (hasMinor bool) {
 // writeIneffective keeps a probe that cannot move the address only if it may do something else.
 func (t *translation) writeIneffective(first use, all []use, why string) {
 	if !first.probe.mayAct() {
-		t.Notef(importer.Fault, first.Place, "%s can never move the address: %s; it is left out, and no longer runs", first.probe, why)
+		t.Faultf(first.Place, "%s can never move the address: %s; it is left out, and no longer runs", first.probe, why)
 		t.reviewScript(first.probe.script)
 	} else if t.writeCheck(first, all, importer.F("counts", false)) {
-		t.Notef(importer.Fault, first.Place, "%s can never move the address by its weight: %s; it runs, and its result is ignored",
+		t.Faultf(first.Place, "%s can never move the address by its weight: %s; it runs, and its result is ignored",
 			first.probe, why)
 		t.compareUses(first, all)
 	}
@@ -74,7 +74,7 @@ func (t *translation) writeIneffective(first use, all []use, why string) {
 func (t *translation) tracksOf(i *instance) []track {
 	switch {
 	case i.noTracking:
-		t.Notef(importer.Differs, i.at("dont_track_primary"), "dont_track_primary: cssc checks the interface of each address")
+		t.Differsf(i.at("dont_track_primary"), "dont_track_primary: cssc checks the interface of each address")
 	case i.device != "" && !i.hasAddressOn(i.machine.realDevice(i.device)) &&
 		!slices.ContainsFunc(i.tracks, func(other track) bool { return other.kind == linkProbe && other.probe.name == i.device }):
 		own := &statement{Place: i.at("interface")}
@@ -159,13 +159,13 @@ func (t *translation) writeCheck(u use, all []use, more ...importer.Field) bool 
 	if p.kind == linkProbe {
 		switch {
 		case u.isReverse:
-			t.Notef(importer.Lost, u.Place, "%s: cssc cannot prefer a link that is down; add a [[check]] with a command", p)
+			t.Lostf(u.Place, "%s: cssc cannot prefer a link that is down; add a [[check]] with a command", p)
 
 			return false
 		case u.weight == 0 && u.instance.hasAddressOn(p.name):
 			return true
 		case len(all) < len(u.router.all):
-			t.Notef(importer.Lost, u.Place, "%s is not in all files, and a check runs on every node; give the interfaces the same name", p)
+			t.Lostf(u.Place, "%s is not in all files, and a check runs on every node; give the interfaces the same name", p)
 
 			return false
 		}
@@ -186,13 +186,13 @@ func (t *translation) writeCheck(u use, all []use, more ...importer.Field) bool 
 	fall := min(p.fall, 100)
 	rise := min(p.rise, 100)
 	if interval != p.interval || timeout != p.timeout || fall != p.fall || rise != p.rise {
-		t.Notef(importer.Differs, p.Place, "%s: its times and counts are cut to the limits of a check", p)
+		t.Differsf(p.Place, "%s: its times and counts are cut to the limits of a check", p)
 	}
 	if u.isReverse {
 		fall, rise = rise, fall
 	}
 	if p.kind == processProbe {
-		t.Notef(importer.Differs, p.Place, "%s is looked for with pgrep once a second; cssc service add would also restart it", p)
+		t.Differsf(p.Place, "%s is looked for with pgrep once a second; cssc service add would also restart it", p)
 	}
 	fields = append(fields, importer.F("command", command),
 		importer.F("user", u.instance.machine.userOf(p.script)), importer.F("interval", interval), importer.F("timeout", timeout),
@@ -201,7 +201,7 @@ func (t *translation) writeCheck(u use, all []use, more ...importer.Field) bool 
 		fields = append(fields, importer.F("keepalived", true))
 		t.needStandIn(interval + timeout)
 		if slices.Contains(t.checked, p.name) {
-			t.Notef(importer.Differs, p.Place, "%s now runs once for each group that tracks it, perhaps at the same time", p)
+			t.Differsf(p.Place, "%s now runs once for each group that tracks it, perhaps at the same time", p)
 		}
 		t.checked = append(t.checked, p.name)
 	}
@@ -226,19 +226,19 @@ func (t *translation) compareUses(first use, all []use) {
 		t.reviewScript(b.script) // each node has its own copy of the script
 		switch {
 		case !slices.Equal(a.command, b.command) || u.isReverse != first.isReverse:
-			t.Notef(importer.Lost, b.Place, "%s: all nodes run the command of %s; move the difference into the script, "+
+			t.Lostf(b.Place, "%s: all nodes run the command of %s; move the difference into the script, "+
 				"or write localhost for each node's own address", b, a.Place)
 		case (u.weight == 0) != (first.weight == 0), a.interval != b.interval, a.timeout != b.timeout, a.fall != b.fall, a.rise != b.rise:
-			t.Notef(importer.Differs, u.Place, "%s gets the settings of %s", b, first.Place)
+			t.Differsf(u.Place, "%s gets the settings of %s", b, first.Place)
 		}
 		m := u.instance.machine
 		if now, before := first.instance.machine.userOf(a.script), m.userOf(b.script); now != before && b.kind == scriptProbe {
-			t.Notef(importer.Differs, b.Place, "%s runs as %.64s on all nodes, and no longer as %.64s on %s", b, now, before, m)
+			t.Differsf(b.Place, "%s runs as %.64s on all nodes, and no longer as %.64s on %s", b, now, before, m)
 		}
 	}
 	for _, i := range first.router.all {
 		if !slices.ContainsFunc(all, func(u use) bool { return u.instance == i }) && first.kind != linkProbe {
-			t.Notef(importer.Differs, i.Place, "%s now also counts on %s, where it has no effect under keepalived", first.probe, i.machine)
+			t.Differsf(i.Place, "%s now also counts on %s, where it has no effect under keepalived", first.probe, i.machine)
 		}
 	}
 }

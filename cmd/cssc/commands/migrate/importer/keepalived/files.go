@@ -57,14 +57,14 @@ func (t *translation) read(source Source) (lines []line, ids []string, err error
 func (t *translation) noteOnFile(source Source, note keepalivedconf.Note) {
 	switch at := source.place(note.Place); note.Kind {
 	case keepalivedconf.ByteOrderMark:
-		t.Notef(importer.Fault, at, "keepalived takes the byte-order mark for part of the first word; the translation skips it")
+		t.Faultf(at, "keepalived takes the byte-order mark for part of the first word; the translation skips it")
 	case keepalivedconf.NoName:
-		t.Notef(importer.Lost, at, "$_INSTANCE is the name of the node, which is unknown; write NODE=FILE")
+		t.Lostf(at, "$_INSTANCE is the name of the node, which is unknown; write NODE=FILE")
 	case keepalivedconf.NoMatch:
 		if source.Path == DefaultFile || source.Supply.Config != nil || source.ID != "" { // it was read on its node
-			t.Notef(importer.Same, at, "include %s adds nothing, because no file matches", note.Subject)
+			t.Samef(at, "include %s adds nothing, because no file matches", note.Subject)
 		} else {
-			t.Notef(importer.Todo, at, "include %s adds nothing, because no file on this machine matches; copy those of the node", note.Subject)
+			t.Todof(at, "include %s adds nothing, because no file on this machine matches; copy those of the node", note.Subject)
 		}
 	case keepalivedconf.Included:
 		if source.Supply.Config != nil {
@@ -73,7 +73,7 @@ func (t *translation) noteOnFile(source Source, note keepalivedconf.Note) {
 		first := cmp.Or(t.includers[note.Subject], source.Path)
 		t.includers[note.Subject] = first
 		if first != source.Path {
-			t.Notef(importer.Todo, at, "%s also includes %s; if the nodes' copies of that differ, give each file its own", first, note.Subject)
+			t.Todof(at, "%s also includes %s; if the nodes' copies of that differ, give each file its own", first, note.Subject)
 		}
 	}
 }
@@ -82,7 +82,7 @@ func (t *translation) noteOnFile(source Source, note keepalivedconf.Note) {
 func (t *translation) scriptText(at importer.Place, path string) (text string, isKnown bool) {
 	found, exists := t.scripts[at.File][path]
 	if found.IsDenied {
-		t.Notef(importer.Todo, at, "%s cannot be read from here, so the report does not cover it; to see it all, import on its node as root",
+		t.Todof(at, "%s cannot be read from here, so the report does not cover it; to see it all, import on its node as root",
 			path)
 	}
 
@@ -94,18 +94,18 @@ func (t *translation) noteOtherNodes(sources []Source, voters []*machine) {
 	for _, source := range sources {
 		switch {
 		case source.Supply.Problem != "":
-			t.Notef(importer.Todo, importer.Place{}, "the file of %s is not compared: %s; for an exact report, give a copy of each as NODE=FILE",
+			t.Todof(importer.Place{}, "the file of %s is not compared: %s; for an exact report, give a copy of each as NODE=FILE",
 				source.Node, strings.TrimPrefix(source.Supply.Problem, source.Node+": "))
 		case source.Path == "":
-			t.Notef(importer.Differs, importer.Place{}, noFile, source.Node)
+			t.Differsf(importer.Place{}, noFile, source.Node)
 		}
 	}
 	for _, m := range voters {
-		t.Notef(importer.Differs, m.Place, "%s only votes, so it no longer takes the addresses", m.name)
+		t.Differsf(m.Place, "%s only votes, so it no longer takes the addresses", m.name)
 		for _, i := range m.instances {
 			for _, a := range i.addresses {
 				if !slices.ContainsFunc(t.routers, func(r *router) bool { return r.hasAnywhere(a) }) {
-					t.Notef(importer.Lost, a.Place, "%s is only in the file of %s, which only votes; add an [[address]] for it", a.ip, m.name)
+					t.Lostf(a.Place, "%s is only in the file of %s, which only votes; add an [[address]] for it", a.ip, m.name)
 				}
 			}
 		}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/config"
-	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
@@ -34,7 +33,7 @@ func (t *translation) writeGroups(sets [][]*router) {
 	}
 	var groups []string
 	t.HasGroups = true
-	for n, set := range sets[:min(len(sets), config.MaxGroups+2)] {
+	for n, set := range lists.Head(sets, config.MaxGroups+2) {
 		if n > 0 {
 			t.writeGroup(set[0])
 		}
@@ -67,14 +66,14 @@ func (t *translation) writeGroup(r *router) {
 		prefer = r.machine.name
 	case r.isVice && len(t.nodes) > 1:
 		prefer = t.nodes[max(1, slices.Index(t.nodes, r.machine.name))]
-		t.Notef(importer.Differs, r.Place, "instance %s seems to prefer %s; to be sure, give the files of all nodes as NODE=FILE", r.name, prefer)
+		t.Differsf(r.Place, "instance %s seems to prefer %s; to be sure, give the files of all nodes as NODE=FILE", r.name, prefer)
 	}
 	t.AddGroup(id, prefer, r.failback())
-	t.Notef(importer.Same, r.Place, "%s becomes group %s, which fails over by itself", id, t.Group)
+	t.Samef(r.Place, "%s becomes group %s, which fails over by itself", id, t.Group)
 	byNode := func(a, b *instance) int {
 		return slices.Index(t.machines, a.machine) - slices.Index(t.machines, b.machine)
 	}
 	if !slices.IsSortedFunc(r.all[1:], byNode) {
-		t.Notef(importer.Differs, r.at("priority"), "after its preferred node, group %s follows the order of the nodes", t.Group)
+		t.Differsf(r.at("priority"), "after its preferred node, group %s follows the order of the nodes", t.Group)
 	}
 }

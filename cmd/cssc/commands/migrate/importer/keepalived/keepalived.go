@@ -113,7 +113,7 @@ func translate(from keepalivedconf.Disk, base importer.Base, sources []Source) (
 		if obstacle == "" {
 			return grouped.Result()
 		}
-		t.Notef(importer.Differs, sets[1][0].Place, "instance %s gets no group of its own: %s", sets[1][0].name, obstacle)
+		t.Differsf(sets[1][0].Place, "instance %s gets no group of its own: %s", sets[1][0].name, obstacle)
 	}
 	t.writeRouters()
 	t.writeQuorum()
@@ -187,7 +187,7 @@ func (t *translation) perNode(sources []Source) ([]Source, error) {
 		}
 	}
 	sources = nil
-	for _, node := range nodes[:min(len(nodes), maxNodes)] {
+	for _, node := range lists.Head(nodes, maxNodes) {
 		sources = append(sources, Source{Node: node, Path: first.Path})
 	}
 
@@ -225,7 +225,7 @@ func shortName(node string) string {
 func (t *translation) add(at importer.Place, subject, array string, fields ...importer.Field) bool {
 	err := t.Add(array, subject+", from "+at.String(), fields...)
 	if err != nil {
-		t.Notef(importer.Lost, at, "%s: %v", subject, err)
+		t.Lostf(at, "%s: %v", subject, err)
 	}
 
 	return err == nil

@@ -31,7 +31,12 @@ func safeName(text, fallback string) string {
 }
 
 func (t *translation) eligibleNodes() []string {
-	return lists.FilterMap(t.base.Config.Nodes, func(node config.Node) (string, bool) { return string(node.Name), node.Eligible })
+	return lists.Convert[string](config.NamesOf(t.base.Config.EligibleNodes()))
+}
+
+// hasMachine reports whether a file belongs to the node with this name.
+func (t *translation) hasMachine(name string) bool {
+	return slices.ContainsFunc(t.machines, func(m *machine) bool { return m.name == name })
 }
 
 // nameMachines finds the node of each file. The name of a machine may stay empty.
@@ -42,9 +47,7 @@ func (t *translation) nameMachines() error {
 			m.isNamed = m.name != ""
 		}
 	}
-	free := lists.Filter(t.eligibleNodes(), func(name string) bool {
-		return !slices.ContainsFunc(t.machines, func(m *machine) bool { return m.name == name })
-	})
+	free := lists.Without(t.eligibleNodes(), t.hasMachine)
 	for i, m := range t.machines {
 		switch {
 		case !m.isNamed && len(free) == 1:
@@ -97,14 +100,10 @@ func (t *translation) hasOwnID(m *machine) bool {
 // peers returns the addresses of the nodes on the network of the first router.
 func (t *translation) peers() (all []string) {
 	for _, i := range t.routers[0].all {
-		for _, ip := range append([]string{i.source}, i.peers...) {
-			if ip != "" && !slices.Contains(all, ip) {
-				all = append(all, ip)
-			}
-		}
+		all = lists.AppendNew(all, append([]string{i.source}, i.peers...)...)
 	}
 
-	return all
+	return lists.Except(all, "")
 }
 
 // addressOf returns the source address of a machine, or else the only peer that it does not name itself, or "".
@@ -137,7 +136,7 @@ func (t *translation) noteNodeIn(at importer.Place, text string) {
 	}
 	for _, name := range names {
 		if name != "" && regexp.MustCompile(`(^|[\s=@\[]|://)`+regexp.QuoteMeta(name)+`($|[\s:/\]])`).MatchString(text) {
-			t.Notef(importer.Lost, at, "%s is one node, but all nodes now get this line; write localhost, or give the files of all nodes", name)
+			t.Lostf(at, "%s is one node, but all nodes now get this line; write localhost, or give the files of all nodes", name)
 
 			return
 		}
@@ -155,13 +154,13 @@ func (t *translation) writeNodes() {
 	peers := t.peers()
 	lead := t.lead()
 	for n, m := range t.machines {
-		if !m.isNamed && t.hasOwnID(m) && !slices.ContainsFunc(t.machines, func(other *machine) bool { return other.name == m.routerID }) {
+		if !m.isNamed && t.hasOwnID(m) && !t.hasMachine(m.routerID) {
 			m.name = m.routerID
 		}
 		nodes = append(nodes, importer.Node{Name: m.name, Comment: "from " + m.File})
 		if ip := t.addressOf(m); slices.Contains(peers, ip) {
 			nodes[n].Address = ip
-			peers = slices.DeleteFunc(peers, func(peer string) bool { return peer == ip })
+			peers = lists.Except(peers, ip)
 		}
 	}
 	if len(t.machines) == 1 || !slices.ContainsFunc(nodes, func(n importer.Node) bool { return n.Address == "" }) {
@@ -178,9 +177,9 @@ func (t *translation) writeNodes() {
 			nodes[0], nodes[1] = nodes[1], nodes[0]
 			own = nodes[1:2]
 		}
-		t.Notef(importer.Todo, lead.at("priority"), "one file does not show the other nodes' priorities: check the order of the [[node]] entries")
+		t.Todof(lead.at("priority"), "one file does not show the other nodes' priorities: check the order of the [[node]] entries")
 	} else {
-		t.Notef(importer.Same, lead.at("priority"), "the [[node]] entries are in the order of the priorities")
+		t.Samef(lead.at("priority"), "the [[node]] entries are in the order of the priorities")
 	}
 	t.fillIn(nodes)
 	for n, m := range t.machines {
@@ -211,12 +210,12 @@ func (t *translation) fillIn(nodes []importer.Node) {
 		}
 	}
 	if len(names) > 0 {
-		t.Notef(importer.Todo, importer.Place{}, "the files reveal no host names: correct the guesses %s", strings.Join(names, ", "))
+		t.Todof(importer.Place{}, "the files reveal no host names: correct the guesses %s", strings.Join(names, ", "))
 	}
 	if len(unknown) > 0 {
-		t.Notef(importer.Todo, importer.Place{}, "fill in the addresses of the nodes %s", strings.Join(unknown, ", "))
+		t.Todof(importer.Place{}, "fill in the addresses of the nodes %s", strings.Join(unknown, ", "))
 	}
-	t.Notef(importer.Todo, importer.Place{},
+	t.Todof(importer.Place{},
 		"this machine is in no cluster: after cssc init and cssc join, import again to get its nodes and key")
 }
 
@@ -233,22 +232,22 @@ func (t *translation) compareOrder() {
 		if m := t.machines[0]; lead.startsAsMaster && m.isNamed && m.name != nodes[0] {
 			t.Notef(kind, lead.at("state"), "%s starts as master, but the cluster prefers %s: reorder the [[node]] entries", m.name, nodes[0])
 		} else {
-			t.Notef(importer.Differs, at, "the order of the nodes (%s) replaces the priorities; give the files of all nodes to compare them",
+			t.Differsf(at, "the order of the nodes (%s) replaces the priorities; give the files of all nodes to compare them",
 				strings.Join(nodes, ", "))
 		}
 
 		return
 	}
 	if slices.ContainsFunc(t.machines, func(m *machine) bool { return !m.isNamed }) {
-		t.Notef(importer.Differs, at, "the order of the nodes (%s) replaces the priorities; write NODE=FILE to compare them",
+		t.Differsf(at, "the order of the nodes (%s) replaces the priorities; write NODE=FILE to compare them",
 			strings.Join(nodes, ", "))
 
 		return
 	}
 	for _, node := range nodes {
 		isNoted := slices.ContainsFunc(t.absent, func(s Source) bool { return s.Node == node })
-		if !isNoted && !slices.ContainsFunc(t.machines, func(m *machine) bool { return m.name == node }) {
-			t.Notef(importer.Differs, importer.Place{}, noFile, node)
+		if !isNoted && !t.hasMachine(node) {
+			t.Differsf(importer.Place{}, noFile, node)
 		}
 	}
 	for n, better := range lead.all {
@@ -260,14 +259,14 @@ func (t *translation) compareOrder() {
 			}
 		}
 	}
-	t.Notef(importer.Same, at, "the order of the nodes agrees with the priorities")
+	t.Samef(at, "the order of the nodes agrees with the priorities")
 }
 
 // reorder puts the nodes in the order of the priorities, or notes with a kind that it cannot.
 func (t *translation) reorder(kind importer.Kind, better, worse *instance) {
 	order := lists.Map(t.machines, func(m *machine) string { return m.name })
 	if t.OrderNodes(order) {
-		t.Notef(importer.Same, better.at("priority"), "the nodes are now in the order of the priorities: %s", strings.Join(order, ", "))
+		t.Samef(better.at("priority"), "the nodes are now in the order of the priorities: %s", strings.Join(order, ", "))
 
 		return
 	}
@@ -282,29 +281,29 @@ func (t *translation) writeMastership(hasMinorChecks bool) {
 	switch delay := lead.failback(); {
 	case returns:
 		if t.Group != "" || t.set(at, "failback", delay) {
-			t.Notef(importer.Differs, at, "preemption: the role returns to the preferred node after %s, unless an operator has moved it; "+
+			t.Differsf(at, "preemption: the role returns to the preferred node after %s, unless an operator has moved it; "+
 				"clients then wait briefly, because the address is removed before it is added", delay)
 		}
 	case t.Group == "" && t.base.Config.Levels.Recovery.Failback > 0:
-		t.Notef(importer.Differs, at, "keepalived does not preempt here, but the cluster has failback")
+		t.Differsf(at, "keepalived does not preempt here, but the cluster has failback")
 	default:
-		t.Notef(importer.Same, at, "no preemption: the role stays where it is when a node returns")
+		t.Samef(at, "no preemption: the role stays where it is when a node returns")
 	}
 	if nodes := t.eligibleNodes(); t.Group == "" && len(t.machines) == 1 && len(nodes) > 0 && t.machines[0].name != nodes[0] {
-		t.Notef(importer.Differs, at, "preemption is taken from this file, but that of %s decides it; give the files of all nodes", nodes[0])
+		t.Differsf(at, "preemption is taken from this file, but that of %s decides it; give the files of all nodes", nodes[0])
 	}
 	for _, r := range t.routers {
 		if r.isVice && (!r.preempts() || !returns) {
-			t.Notef(importer.Differs, r.Place, "the addresses of instance %s go to whichever node is vice, regardless of preemption", r.name)
+			t.Differsf(r.Place, "the addresses of instance %s go to whichever node is vice, regardless of preemption", r.name)
 		} else if r.preempts() != lead.preempts() {
-			t.Notef(importer.Differs, r.Place, "instance %s gets the preemption of %s", r.name, lead.name)
+			t.Differsf(r.Place, "instance %s gets the preemption of %s", r.name, lead.name)
 		}
 	}
 	if hasMinorChecks && lead.preemptDelay > 0 {
-		t.Notef(importer.Differs, at, "a minor check fails over at once, while a weight waits for preempt_delay; raise its fall to wait")
+		t.Differsf(at, "a minor check fails over at once, while a weight waits for preempt_delay; raise its fall to wait")
 	}
 	if (returns || hasMinorChecks) && t.set(at, "flap_limit", 0) {
-		t.Notef(importer.Same, at, "flap_limit = 0: cssc fails over as often as a fault comes and goes; remove the key to limit that")
+		t.Samef(at, "flap_limit = 0: cssc fails over as often as a fault comes and goes; remove the key to limit that")
 	}
 	lease := cmp.Or(t.base.Config.Mastership.Lease, 2*time.Second)
 	kind := importer.Usual
@@ -319,7 +318,7 @@ func (t *translation) writeMastership(hasMinorChecks bool) {
 func (t *translation) set(at importer.Place, key string, value any) bool {
 	err := t.Set("mastership", importer.F(key, value))
 	if err != nil {
-		t.Notef(importer.Differs, at, "%s is not set to %v: %v", key, value, err)
+		t.Differsf(at, "%s is not set to %v: %v", key, value, err)
 	}
 
 	return err == nil
@@ -329,16 +328,16 @@ func (t *translation) writeQuorum() {
 	voters := t.nodeCount + lists.Count(t.base.Config.Nodes, func(node config.Node) bool { return node.Vote })
 	switch nowhere := (importer.Place{}); {
 	case voters > 2 || t.base.Config.Witness != config.Witness{}:
-		t.Notef(importer.Differs, nowhere, "a master needs a majority of the voters, while keepalived serves as long as one node runs")
+		t.Differsf(nowhere, "a master needs a majority of the voters, while keepalived serves as long as one node runs")
 	case voters < 2:
-		t.Notef(importer.Todo, nowhere, "the cluster has one voter: add the other nodes with cssc node add")
+		t.Todof(nowhere, "the cluster has one voter: add the other nodes with cssc node add")
 	case t.base.Config.Mastership.TwoNode == config.TwoNodeFence:
-		t.Notef(importer.Differs, nowhere, "a node takes over only after it has powered the other one off")
+		t.Differsf(nowhere, "a node takes over only after it has powered the other one off")
 	case !t.hasMasterAddress || t.Set("mastership", importer.F("two_node", config.TwoNodeAvailable)) != nil:
-		t.Notef(importer.Lost, nowhere, `these two nodes cannot have two_node = "available", so a lost master is not replaced; `+
+		t.Lostf(nowhere, `these two nodes cannot have two_node = "available", so a lost master is not replaced; `+
 			"add a third voter: cssc witness add")
 	default:
-		t.Notef(importer.Same, nowhere, `two_node = "available": one node serves alone, and both take the address if the clients' network `+
+		t.Samef(nowhere, `two_node = "available": one node serves alone, and both take the address if the clients' network `+
 			"separates them; a witness prevents that")
 	}
 }

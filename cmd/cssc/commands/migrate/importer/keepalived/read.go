@@ -48,19 +48,19 @@ func (r *reader) each(block int, parent *statement, read func(*statement) bool) 
 		known := remarkOn(block, s.keyword())
 		switch {
 		case known != nil && known.kind == importer.Lost && s.hasBlock && len(s.block) == 0 && len(s.words) == 1:
-			r.Notef(importer.Same, s.Place, "%s is empty", s.keyword())
+			r.Samef(s.Place, "%s is empty", s.keyword())
 		case known != nil:
 			r.Notef(known.kind, s.Place, "%s: %s", s.keyword(), known.text)
 		case s.hasBlock && block != inRoot:
-			r.Notef(importer.Fault, s.Place, "keepalived does not know %.40q here, and takes its } for the end of %s", s.keyword(), parent.keyword())
+			r.Faultf(s.Place, "keepalived does not know %.40q here, and takes its } for the end of %s", s.keyword(), parent.keyword())
 			r.each(block, s, read)
 			for _, skipped := range parent.block[i+1:] {
-				r.Notef(importer.Lost, skipped.Place, "%.40q has no effect in keepalived either; correct line %d", skipped.keyword(), s.Line)
+				r.Lostf(skipped.Place, "%.40q has no effect in keepalived either; correct line %d", skipped.keyword(), s.Line)
 			}
 
 			return
 		default:
-			r.Notef(importer.Fault, s.Place, "keepalived does not know %.40q here, and ignores it", s.keyword())
+			r.Faultf(s.Place, "keepalived does not know %.40q here, and ignores it", s.keyword())
 		}
 	}
 }
@@ -179,7 +179,7 @@ func (r *reader) resolve() {
 	}
 	for _, p := range r.probes {
 		if !p.isMentioned {
-			r.Notef(importer.Fault, p.Place, "%s never runs, because no instance tracks it; it is left out", p)
+			r.Faultf(p.Place, "%s never runs, because no instance tracks it; it is left out", p)
 		}
 	}
 }
@@ -189,7 +189,7 @@ func (r *reader) connect(g *group) {
 		if at := slices.IndexFunc(r.instances, func(i *instance) bool { return i.name == name && i.group == nil }); at >= 0 {
 			r.instances[at].group = g
 		} else {
-			r.Notef(importer.Fault, g.Place, "sync group %s names %s, which is not an instance or is in a group already", g.name, name)
+			r.Faultf(g.Place, "sync group %s names %s, which is not an instance or is in a group already", g.name, name)
 		}
 	}
 }
@@ -198,9 +198,9 @@ func (r *reader) connect(g *group) {
 func (r *reader) isOwnLink(i *instance, t track) bool {
 	isOwn := t.kind == linkProbe && t.probe.name == i.device
 	if isOwn && t.weight != 0 {
-		r.Notef(importer.Fault, t.Place, "keepalived ignores the weight of %s, which is that of the instance", t.probe)
+		r.Faultf(t.Place, "keepalived ignores the weight of %s, which is that of the instance", t.probe)
 	} else if isOwn {
-		r.Notef(importer.Same, t.Place, "%s is that of the instance, and is checked without this line", t.probe)
+		r.Samef(t.Place, "%s is that of the instance, and is checked without this line", t.probe)
 	}
 
 	return isOwn
@@ -211,12 +211,12 @@ func (r *reader) dropSyncedWeights(i *instance) {
 	for _, t := range i.tracks {
 		switch {
 		case t.weight != 0 && t.kind == scriptProbe:
-			r.Notef(importer.Fault, t.Place,
+			r.Faultf(t.Place,
 				"%s can never move the address: keepalived ignores a weighted script in a member of a sync group; it is left out", t.probe)
 
 			continue
 		case t.weight != 0 && t.kind == linkProbe:
-			r.Notef(importer.Fault, t.Place, "keepalived ignores the weight of %s in a member of a sync group", t.probe)
+			r.Faultf(t.Place, "keepalived ignores the weight of %s in a member of a sync group", t.probe)
 			t.weight = 0
 		}
 		kept = append(kept, t)
@@ -231,12 +231,12 @@ func (r *reader) resolved(tracks []track) (found []track) {
 			t.probe = &probe{kind: linkProbe, name: r.realDevice(t.keyword()), Place: t.Place}
 		case t.probe == nil && later != nil:
 			later.isMentioned = true
-			r.Notef(importer.Fault, t.Place,
+			r.Faultf(t.Place,
 				"%s never runs: keepalived ignores what is defined after its use; it is left out, so move it up and import again", later)
 
 			continue
 		case t.probe == nil:
-			r.Notef(importer.Fault, t.Place, "%s %s is tracked but not defined, so nothing is checked", t.kind, t.keyword())
+			r.Faultf(t.Place, "%s %s is tracked but not defined, so nothing is checked", t.kind, t.keyword())
 
 			continue
 		}
@@ -274,7 +274,7 @@ func (r *reader) number(s *statement, index, least, most int, into *int) {
 	if number, err := strconv.Atoi(r.value(s, index)); err == nil && number >= least && number <= most {
 		*into = number
 	} else {
-		r.Notef(importer.Fault, s.Place, "%.40q is not a number from %d to %d, so keepalived ignores it", s.word(index), least, most)
+		r.Faultf(s.Place, "%.40q is not a number from %d to %d, so keepalived ignores it", s.word(index), least, most)
 	}
 }
 
@@ -282,7 +282,7 @@ func (r *reader) seconds(s *statement, into *time.Duration) {
 	if seconds, err := strconv.ParseFloat(r.value(s, 1), 64); err == nil && seconds >= 0 && seconds < math.MaxInt32 {
 		*into = time.Duration(seconds * float64(time.Second)).Round(time.Millisecond)
 	} else {
-		r.Notef(importer.Fault, s.Place, "%.40q is not a number of seconds, so keepalived ignores it", s.word(1))
+		r.Faultf(s.Place, "%.40q is not a number of seconds, so keepalived ignores it", s.word(1))
 	}
 }
 

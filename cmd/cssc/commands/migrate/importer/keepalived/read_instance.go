@@ -14,7 +14,7 @@ func (r *reader) instance(block *statement) {
 	i := &instance{unit: newUnit(block), machine: r.machine, priority: defaultPriority, advert: time.Second}
 	i.places = map[string]importer.Place{}
 	if slices.ContainsFunc(r.instances, func(other *instance) bool { return other.name == i.name }) {
-		r.Notef(importer.Lost, i.Place, "instance %s is defined twice, so keepalived ignores this one too; rename it", i.name)
+		r.Lostf(i.Place, "instance %s is defined twice, so keepalived ignores this one too; rename it", i.name)
 
 		return
 	}
@@ -24,13 +24,13 @@ func (r *reader) instance(block *statement) {
 		return r.election(i, s) || r.network(i, s) || r.common(&i.unit, s)
 	})
 	if i.id == 0 {
-		r.Notef(importer.Fault, i.Place, "instance %s has no valid virtual_router_id, so keepalived does not run it", i.name)
+		r.Faultf(i.Place, "instance %s has no valid virtual_router_id, so keepalived does not run it", i.name)
 	}
 	if i.noPreempt && i.preempts() {
-		r.Notef(importer.Fault, i.at("nopreempt"), "nopreempt has no effect with state MASTER or priority 255")
+		r.Faultf(i.at("nopreempt"), "nopreempt has no effect with state MASTER or priority 255")
 	}
 	if i.preemptDelay > 0 && (i.startsAsMaster || i.noPreempt) {
-		r.Notef(importer.Fault, i.at("preempt_delay"), "preempt_delay has no effect with state MASTER or nopreempt")
+		r.Faultf(i.at("preempt_delay"), "preempt_delay has no effect with state MASTER or nopreempt")
 		i.preemptDelay = 0
 	}
 	if r.err == nil {
@@ -44,7 +44,7 @@ func (r *reader) election(i *instance, s *statement) bool {
 		state := r.value(s, 1)
 		i.startsAsMaster = i.startsAsMaster || state == "MASTER"
 		if state != "MASTER" && state != "BACKUP" {
-			r.Notef(importer.Fault, s.Place, "keepalived does not know the state %.40q, and takes BACKUP", state)
+			r.Faultf(s.Place, "keepalived does not know the state %.40q, and takes BACKUP", state)
 		}
 	case "virtual_router_id":
 		r.number(s, 1, 1, 255, &i.id)
@@ -101,9 +101,9 @@ func (r *reader) nodeAddress(s *statement, index int) string {
 	text, _, _ := strings.Cut(r.value(s, index), "/") // keepalived drops the length of a prefix
 	switch ip, err := netip.ParseAddr(text); {
 	case err != nil:
-		r.Notef(importer.Fault, s.Place, "%.60q is not an IP address, so keepalived ignores it", s.word(index))
+		r.Faultf(s.Place, "%.60q is not an IP address, so keepalived ignores it", s.word(index))
 	case !ip.IsGlobalUnicast() || ip.Zone() != "" || ip.Is4In6():
-		r.Notef(importer.Differs, s.Place, "the nodes of cssc cannot talk through %s; they need addresses that can be routed", ip)
+		r.Differsf(s.Place, "the nodes of cssc cannot talk through %s; they need addresses that can be routed", ip)
 	default:
 		return ip.String()
 	}
@@ -116,7 +116,7 @@ func (r *reader) address(i *instance, s *statement) {
 	if ip, err := netip.ParseAddr(r.value(s, 0)); err == nil {
 		a.ip = netip.PrefixFrom(ip, ip.BitLen())
 	} else if a.ip, err = netip.ParsePrefix(s.keyword()); err != nil {
-		r.Notef(importer.Lost, s.Place, "%.60q is not an IP address, so keepalived ignores it too; write the address", s.keyword())
+		r.Lostf(s.Place, "%.60q is not an IP address, so keepalived ignores it too; write the address", s.keyword())
 
 		return
 	}
@@ -137,15 +137,15 @@ func (r *reader) address(i *instance, s *statement) {
 		case "brd", "broadcast", "scope":
 			n++
 			if s.word(n) != "global" {
-				r.Notef(importer.Differs, s.Place, "%s is added without %s %.40s", a.ip, option, s.word(n))
+				r.Differsf(s.Place, "%s is added without %s %.40s", a.ip, option, s.word(n))
 			}
 		case "peer":
 			n++
-			r.Notef(importer.Lost, s.Place, "%s is added without its peer; add a route to that in [routing]", a.ip)
+			r.Lostf(s.Place, "%s is added without its peer; add a route to that in [routing]", a.ip)
 		case "home", "-nodad", "mngtmpaddr", "noprefixroute", "autojoin", "no_track":
-			r.Notef(importer.Differs, s.Place, "%s is added without %s", a.ip, option)
+			r.Differsf(s.Place, "%s is added without %s", a.ip, option)
 		default:
-			r.Notef(importer.Fault, s.Place, "keepalived ignores %.40q after an address; it reads one address on each line", option)
+			r.Faultf(s.Place, "keepalived ignores %.40q after an address; it reads one address on each line", option)
 		}
 	}
 	if i.addresses = append(i.addresses, a); len(i.addresses) > maxAddresses {

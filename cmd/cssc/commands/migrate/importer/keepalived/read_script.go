@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/internal/base/shell"
 )
 
@@ -32,7 +31,7 @@ func (r *reader) script(block *statement) {
 		case "script":
 			var rest []string
 			if p.command, rest = r.command(s); len(rest) > 0 {
-				r.Notef(importer.Fault, s.Place, "keepalived drops the arguments of a script that is not in quotes, and so does the translation")
+				r.Faultf(s.Place, "keepalived drops the arguments of a script that is not in quotes, and so does the translation")
 			}
 		case "interval":
 			r.seconds(s, &p.interval)
@@ -62,7 +61,7 @@ func (r *reader) hasUser(s script) bool {
 	if !r.isSecured || r.defaultUser != "root" || cmp.Or(s.user, r.scriptUser) != "" {
 		return true
 	}
-	r.Notef(importer.Fault, s.Place, "%s never runs: enable_script_security needs the user keepalived_script, which does not exist; "+
+	r.Faultf(s.Place, "%s never runs: enable_script_security needs the user keepalived_script, which does not exist; "+
 		"it is left out, so set script_user and import again", s.command[0])
 
 	return false
@@ -73,9 +72,9 @@ func (r *reader) addProbe(p *probe) {
 	p.timeout = cmp.Or(p.timeout, p.interval)
 	switch key := [2]string{p.kind, p.name}; {
 	case p.command == nil:
-		r.Notef(importer.Fault, p.Place, "%s names nothing to check, so keepalived ignores it", p)
+		r.Faultf(p.Place, "%s names nothing to check, so keepalived ignores it", p)
 	case r.probes[key] != nil:
-		r.Notef(importer.Fault, p.Place, "%s is defined twice; the first one counts", p)
+		r.Faultf(p.Place, "%s is defined twice; the first one counts", p)
 	default:
 		r.probes[key] = p
 	}
@@ -88,7 +87,7 @@ func (r *reader) command(s *statement) (command, rest []string) {
 		command, isValid = splitQuoted(words[1], true)
 	}
 	if !isValid || len(command) == 0 {
-		r.Notef(importer.Fault, s.Place, "%s has no command or an open quote, so keepalived ignores it", s.keyword())
+		r.Faultf(s.Place, "%s has no command or an open quote, so keepalived ignores it", s.keyword())
 
 		return nil, nil
 	}
@@ -96,7 +95,7 @@ func (r *reader) command(s *statement) (command, rest []string) {
 		return []string{"/bin/sh", "-c", strings.TrimSpace(command[0] + " " + shell.Quote(command[1:]...))}, words[2:]
 	}
 	if slices.ContainsFunc(command, shellPattern.MatchString) {
-		r.Notef(importer.Fault, s.Place, "keepalived 2 starts no shell, so pipes and redirections are plain arguments, also in the translation")
+		r.Faultf(s.Place, "keepalived 2 starts no shell, so pipes and redirections are plain arguments, also in the translation")
 	}
 
 	return command, words[2:]
@@ -108,7 +107,7 @@ func (r *reader) user(s *statement, words []string) string {
 		return ""
 	}
 	if len(words) > 1 && !slices.Contains([]string{words[0], "", "nogroup"}, strings.TrimPrefix(words[1], ":")) {
-		r.Notef(importer.Differs, s.Place, "scripts run with the groups of the user %.40s, not with the group named here", words[0])
+		r.Differsf(s.Place, "scripts run with the groups of the user %.40s, not with the group named here", words[0])
 	}
 
 	return words[0]
@@ -120,9 +119,9 @@ func (r *reader) notify(u *unit, s *statement) {
 	switch {
 	case command == nil:
 	case isRepeated:
-		r.Notef(importer.Fault, s.Place, "%s is given twice; the first one counts", s.keyword())
+		r.Faultf(s.Place, "%s is given twice; the first one counts", s.keyword())
 	case len(rest) > 0 && (!userPattern.MatchString(rest[0]) || statePattern.MatchString(rest[0])):
-		r.Notef(importer.Fault, s.Place,
+		r.Faultf(s.Place,
 			"%s never runs: keepalived takes the word after the script for a user; put one script and its arguments in quotes", s.keyword())
 	default:
 		if found := (script{Place: s.Place, command: command, user: r.user(s, rest)}); r.hasUser(found) {

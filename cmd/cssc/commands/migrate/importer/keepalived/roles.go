@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
@@ -65,7 +64,7 @@ func (t *translation) dropOwnersWeights() {
 			i.tracks = slices.DeleteFunc(i.tracks, func(tracked track) bool {
 				isIgnored := tracked.weight != 0 && i.priority == ownerPriority
 				if isIgnored {
-					t.Notef(importer.Fault, tracked.Place, "%s can never move the address from this node: priority 255 ignores weights", tracked.probe)
+					t.Faultf(tracked.Place, "%s can never move the address from this node: priority 255 ignores weights", tracked.probe)
 				}
 
 				return isIgnored && len(t.machines) > 1
@@ -90,12 +89,12 @@ func (t *translation) matchInstances() {
 		r.instance = r.all[0]
 		for _, i := range r.all[1:] {
 			if i.id != r.id {
-				t.Notef(importer.Fault, i.at("virtual_router_id"), "virtual_router_id is %d here and %d in %s, so both nodes take the address",
+				t.Faultf(i.at("virtual_router_id"), "virtual_router_id is %d here and %d in %s, so both nodes take the address",
 					i.id, r.id, r.File)
 			}
 		}
 		if len(r.all) < len(t.machines) {
-			t.Notef(importer.Differs, r.Place, "instance %s is not in all files, but every node can get its addresses", r.name)
+			t.Differsf(r.Place, "instance %s is not in all files, but every node can get its addresses", r.name)
 		}
 	}
 }
@@ -110,7 +109,7 @@ func (t *translation) assignRoles() {
 	for _, r := range t.routers {
 		lead := t.firstSyncedWith(r)
 		if r.isVice != lead.isVice {
-			t.Notef(importer.Fault, r.at("priority"), "instance %s prefers another node than %s of its sync group does", r.name, lead.name)
+			t.Faultf(r.at("priority"), "instance %s prefers another node than %s of its sync group does", r.name, lead.name)
 			r.isVice = lead.isVice
 		}
 	}
@@ -180,28 +179,28 @@ func (t *translation) guessRoles() {
 func (t *translation) noteRole(r *router) {
 	lead := t.lead()
 	if !r.isTied() && slices.Index(t.machines, r.machine) > 1 && r.machine != lead.machine {
-		t.Notef(importer.Lost, r.at("priority"), "instance %s prefers a third node, but a group has only a master and a vice; "+
+		t.Lostf(r.at("priority"), "instance %s prefers a third node, but a group has only a master and a vice; "+
 			"its addresses are the vice's, or give it a cluster of its own", r.name)
 	}
 	switch {
 	case r.isVice && len(t.machines) == 1:
-		t.Notef(importer.Differs, r.Place, "instance %s seems to prefer another node than %s, so it follows the vice, and the master while "+
+		t.Differsf(r.Place, "instance %s seems to prefer another node than %s, so it follows the vice, and the master while "+
 			"no vice is as healthy; give the files of all nodes to be sure", r.name, lead.name)
 	case r.isVice && max(len(t.machines), len(t.eligibleNodes())) > 2:
-		t.Notef(importer.Differs, r.Place, "instance %s prefers %s, but follows the vice, which may be another node", r.name, r.machine)
+		t.Differsf(r.Place, "instance %s prefers %s, but follows the vice, which may be another node", r.name, r.machine)
 	case r.isVice:
-		t.Notef(importer.Differs, r.Place, "instance %s prefers another node than %s, so it follows the vice, and a fault of the other node "+
+		t.Differsf(r.Place, "instance %s prefers another node than %s, so it follows the vice, and a fault of the other node "+
 			"now disturbs it: its addresses are gone for about 3 s when that node is lost, and twice for about 1 s when it returns",
 			r.name, lead.name)
 	case r == lead:
-		t.Notef(importer.Same, r.Place, "instance %s follows the master", r.name)
+		t.Samef(r.Place, "instance %s follows the master", r.name)
 	case r.isSyncedWith(lead):
-		t.Notef(importer.Same, r.group.Place, "sync group %s: the addresses of the master move together", r.group.name)
+		t.Samef(r.group.Place, "sync group %s: the addresses of the master move together", r.group.name)
 	default:
-		t.Notef(importer.Differs, r.Place, "instance %s now always moves together with %s", r.name, lead.name)
+		t.Differsf(r.Place, "instance %s now always moves together with %s", r.name, lead.name)
 	}
 	if r != lead && !r.isSyncedWith(lead) && r.tracked() != lead.tracked() {
-		t.Notef(importer.Lost, r.Place, "instances %s and %s track different things, but every check now counts for both; "+
+		t.Lostf(r.Place, "instances %s and %s track different things, but every check now counts for both; "+
 			"to keep them apart, give each a cluster", r.name, lead.name)
 	}
 }

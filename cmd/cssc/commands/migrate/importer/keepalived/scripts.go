@@ -37,12 +37,12 @@ func (t *translation) reviewScript(s script) {
 	if content, isKnown := t.scriptText(s.Place, s.command[0]); isKnown {
 		text += "\n" + content
 		if !strings.HasPrefix(content, "#!") {
-			t.Notef(importer.Fault, s.Place, "%s does not begin with #!, which keepalived may take for a success without running it; "+
+			t.Faultf(s.Place, "%s does not begin with #!, which keepalived may take for a success without running it; "+
 				"add #!/bin/sh, and test the script", s.command[0])
 		}
 	}
 	if unitStatePattern.MatchString(text) {
-		t.Notef(importer.Lost, s.Place, "the script asks systemd for the state of keepalived.service, or signals or reloads it; "+
+		t.Lostf(s.Place, "the script asks systemd for the state of keepalived.service, or signals or reloads it; "+
 			"that unit stays inactive, so use pidof keepalived and systemctl stop keepalived")
 	}
 }
@@ -90,7 +90,7 @@ func (t *translation) writeHooks() {
 		}
 		for _, m := range h.machines {
 			if m.name == "" {
-				t.Notef(importer.Lost, h.at, "%s differs between the nodes; write NODE=FILE to say which node this is", h.subject)
+				t.Lostf(h.at, "%s differs between the nodes; write NODE=FILE to say which node this is", h.subject)
 			} else {
 				t.writeHook(h, m.name)
 			}
@@ -111,7 +111,7 @@ func (t *translation) writeHook(h *nodeHook, node string) {
 	}
 	if t.add(h.at, h.subject, "hook", fields...) {
 		t.needStandIn(0)
-		t.Notef(importer.Same, h.at, "%s runs with the same arguments, as a [[hook]] of %s", h.subject, cmp.Or(node, "all nodes"))
+		t.Samef(h.at, "%s runs with the same arguments, as a [[hook]] of %s", h.subject, cmp.Or(node, "all nodes"))
 	}
 }
 
@@ -153,7 +153,7 @@ func (t *translation) hooksOf(r *router, m *machine, u *unit, kind string, prior
 			}
 		}
 		if keyword == "notify" && kind == "INSTANCE" && (len(t.machines) == 1 || m.hasWeights()) {
-			t.Notef(importer.Differs, s.Place, "the last argument of notify is always %d, the priority of this file without a fault", priority)
+			t.Differsf(s.Place, "the last argument of notify is always %d, the priority of this file without a fault", priority)
 		}
 		hooks = append(hooks, h)
 	}
@@ -179,17 +179,17 @@ func (t *translation) writeMail() {
 		at := cmp.Or(m.mail.Place, m.Place)
 		switch isComplete := len(m.mail.recipients) > 0 && m.mail.server != ""; {
 		case !m.sendsMail() && len(m.mail.recipients) > 0:
-			t.Notef(importer.Same, at, "no mail is sent about the addresses, because no instance has smtp_alert")
+			t.Samef(at, "no mail is sent about the addresses, because no instance has smtp_alert")
 		case !m.sendsMail():
 		case !isComplete:
-			t.Notef(importer.Fault, at, "smtp_alert sends nothing without both notification_email and smtp_server")
+			t.Faultf(at, "smtp_alert sends nothing without both notification_email and smtp_server")
 		case written == nil:
 			written = m.mail.recipients
 			if t.add(at, "smtp_alert", "alert", importer.F("name", "keepalived-mail"), importer.F("command", m.mail.command())) {
-				t.Notef(importer.Differs, at, "mail goes to the same server and recipients, with the events and texts of cssc; it needs curl")
+				t.Differsf(at, "mail goes to the same server and recipients, with the events and texts of cssc; it needs curl")
 			}
 		case !slices.Equal(written, m.mail.recipients):
-			t.Notef(importer.Lost, at, "all nodes mail to the recipients of the preferred node; add these to the [[alert]]")
+			t.Lostf(at, "all nodes mail to the recipients of the preferred node; add these to the [[alert]]")
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 var (
@@ -23,8 +24,8 @@ func startedUnits(text string) (units []string) {
 	for _, match := range startPattern.FindAllStringSubmatch(commentPattern.ReplaceAllString(text, ""), -1) {
 		for word := range strings.FieldsSeq(match[1] + match[2]) {
 			unit := strings.TrimSuffix(strings.Trim(word, `"'`), ".service")
-			if servicePattern.MatchString(unit) && unit != "keepalived" && !slices.Contains(units, unit) {
-				units = append(units, unit)
+			if servicePattern.MatchString(unit) && unit != "keepalived" {
+				units = lists.AppendNew(units, unit)
 			}
 		}
 	}
@@ -51,7 +52,7 @@ func (t *translation) watchStartedUnits(r *router, s script) {
 		}
 		if t.add(s.Place, "the start of "+unit, "check", importer.F("name", t.unique(name)), importer.F("unit", owner),
 			importer.F("command", config.NotFailedCommand(unit))) {
-			t.Notef(importer.Differs, s.Place, "the script starts %s; unlike keepalived, cssc fails over if that unit fails on the master", unit)
+			t.Differsf(s.Place, "the script starts %s; unlike keepalived, cssc fails over if that unit fails on the master", unit)
 		}
 	}
 }

@@ -77,7 +77,7 @@ func (t *translation) parse(lines []line) ([]*statement, error) {
 	if last := open[len(open)-1]; len(open) > 2 || len(open) == 2 && slices.ContainsFunc(last.block, isTopLevelBlock) {
 		return nil, last.Errorf("the block of %.40q is not closed; add the missing }", last.keyword())
 	} else if len(open) == 2 {
-		t.Notef(importer.Fault, last.Place, "the block of %.40q lacks its }, so it ends with the file", last.keyword())
+		t.Faultf(last.Place, "the block of %.40q lacks its }, so it ends with the file", last.keyword())
 	}
 
 	return open[0].block, nil

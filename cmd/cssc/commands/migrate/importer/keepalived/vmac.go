@@ -73,11 +73,11 @@ func (t *translation) routeWithoutVMAC(m *machine, at importer.Place, words []st
 	hasGateway := slices.Contains(words, "via") || slices.Contains(words, "gw")
 	needsDevice := slices.ContainsFunc(words, func(word string) bool { return word == "onlink" || strings.HasPrefix(word, "fe80:") })
 	if hasGateway && !needsDevice {
-		t.Notef(importer.Differs, at, "the route leaves through the interface that reaches its gateway, instead of %s", words[n+1])
+		t.Differsf(at, "the route leaves through the interface that reaches its gateway, instead of %s", words[n+1])
 
 		return slices.Delete(words, n, n+2)
 	}
-	t.Notef(importer.Differs, at, "the route leaves through %s, instead of %s", m.realDevice(words[n+1]), words[n+1])
+	t.Differsf(at, "the route leaves through %s, instead of %s", m.realDevice(words[n+1]), words[n+1])
 	words[n+1] = m.realDevice(words[n+1])
 
 	return words

@@ -131,23 +131,23 @@ func (t *translation) reportCommands() {
 	primary := t.Promoted[first.clone.id]
 	standbys := []string{someStandby}
 	if primary != "" {
-		standbys = lists.Filter(first.servers, func(node string) bool { return node != primary })
+		standbys = lists.Except(first.servers, primary)
 	} else {
 		primary = somePrimary
-		t.builder.Notef(importer.Todo, nowhere, "%s is the node on which crm_mon shows %.80s as promoted, and %s each other one of %s; "+
+		t.builder.Todof(nowhere, "%s is the node on which crm_mon shows %.80s as promoted, and %s each other one of %s; "+
 			"to get their names, import without FILE while Pacemaker runs",
 			somePrimary, first.clone.id, someStandby, strings.Join(first.servers, ", "))
 	}
 	for _, a := range t.adoptions {
-		t.builder.Notef(importer.Todo, nowhere, "install %s on %s; it needs %s", a.program, strings.Join(a.servers, ", "), a.needs)
+		t.builder.Todof(nowhere, "install %s on %s; it needs %s", a.program, strings.Join(a.servers, ", "), a.needs)
 	}
 	if t.needsWitness {
-		t.builder.Notef(importer.Todo, nowhere, "two nodes with data need a witness to fail over: install cssc-witness on a third machine, %s",
+		t.builder.Todof(nowhere, "two nodes with data need a witness to fail over: install cssc-witness on a third machine, %s",
 			witnessName)
 	}
-	t.builder.Notef(importer.Todo, nowhere, "%s; fill in each %sNODE, and for … the token that was printed last", commandsHeading, addressOf)
+	t.builder.Todof(nowhere, "%s; fill in each %sNODE, and for … the token that was printed last", commandsHeading, addressOf)
 	for i, c := range slices.Concat(t.prepareCluster(primary, standbys), t.moveData(primary, standbys)) {
-		t.builder.Notef(importer.Todo, nowhere, "%2d. %s# %s", i+1, c.node, c.line)
+		t.builder.Todof(nowhere, "%2d. %s# %s", i+1, c.node, c.line)
 	}
 }
 

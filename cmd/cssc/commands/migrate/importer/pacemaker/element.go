@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // infinity is Pacemaker's highest score.
@@ -107,7 +109,7 @@ type settings map[string]*element
 // settings returns the pairs of the sets with a name, and leaves sets with a rule unread. As in Pacemaker, the set with the highest
 // score wins, and then the first one. Overridden pairs are returned too.
 func (e *element) settings(name string) (effective settings, overridden []*element) {
-	sets := slices.DeleteFunc(slices.Clone(e.children), func(set *element) bool { return set.name != name || set.contains("rule") })
+	sets := lists.Without(e.children, func(set *element) bool { return set.name != name || set.contains("rule") })
 	slices.SortStableFunc(sets, func(a, b *element) int { return cmp.Compare(score(b.get("score")), score(a.get("score"))) })
 	effective = settings{}
 	for _, set := range sets {

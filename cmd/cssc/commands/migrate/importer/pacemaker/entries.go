@@ -312,9 +312,8 @@ func explainAddress(name, value string) (importer.Kind, string) {
 		return importer.Usual, "cssc probes for the address and announces it by itself, see cssc-address(8)"
 	case strings.HasPrefix(name, "lvs_") && isTrue(value):
 		return importer.Lost, insteadOfIPVS
-	case isAmong(name, "lvs_support lvs_ipv6_addrlabel noprefixroute") && isFalse(value), value == "":
-		return importer.Same, "cssc always behaves so"
-	case name == "preferred_lft" && value == "forever":
+	case isAmong(name, "lvs_support lvs_ipv6_addrlabel noprefixroute") && isFalse(value), value == "",
+		name == "preferred_lft" && value == "forever":
 		return importer.Same, "cssc always behaves so"
 	case name == "broadcast":
 		return importer.Differs, "it is not copied; broadcasts to the last address of the network still arrive"

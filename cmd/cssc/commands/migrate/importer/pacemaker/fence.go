@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 // boardAgents switch the one machine whose management board they address.
@@ -204,7 +205,7 @@ func (t *translation) fenceMethods(node string, devices []*device, topology []*e
 		}
 		hasLevels = true
 		ids := strings.Split(level.get("devices"), ",")
-		method := slices.DeleteFunc(slices.Clone(devices), func(d *device) bool { return !slices.Contains(ids, d.id) || d.plugs[node] == nil })
+		method := lists.Without(devices, func(d *device) bool { return !slices.Contains(ids, d.id) || d.plugs[node] == nil })
 		if len(method) < len(ids) { // one of two outlets alone would confirm falsely
 			t.settlef(importer.Lost, level, "the level %.80s is left out, because one of its devices is, or does not switch %s",
 				level.get("id"), node)

@@ -55,7 +55,7 @@ func (t *translation) assignRoles() {
 	var master, vice []*primitive
 	var masterNodes []string
 	for _, group := range groups {
-		nodes := slices.DeleteFunc(slices.Clone(t.nodes), func(node string) bool {
+		nodes := lists.Without(t.nodes, func(node string) bool {
 			return slices.ContainsFunc(group, func(p *primitive) bool { return !t.mayRun(p, node) })
 		})
 		isApart := avoids(group, master) || slices.ContainsFunc(group, func(p *primitive) bool { return p.followsReplica })

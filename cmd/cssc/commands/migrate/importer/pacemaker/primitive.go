@@ -299,7 +299,7 @@ func (t *translation) omitf(kind importer.Kind, p *primitive, format string, arg
 
 // running returns the translated primitives of a role that cssc starts.
 func (t *translation) running(role string) []*primitive {
-	return slices.DeleteFunc(slices.Clone(t.primitives), func(p *primitive) bool {
+	return lists.Without(t.primitives, func(p *primitive) bool {
 		return p.isOmitted || p.role != role || p.kind == kindCheck || p.kind == kindFence
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/cmd/cssc/commands/migrate/importer"
@@ -215,7 +216,7 @@ func (p *parser) expand(e *element, byID map[string]*element, depth int) error {
 
 func (p *parser) copyChildren(to, from *element, depth int) error {
 	for _, child := range from.children {
-		twin := &element{name: child.name, line: child.line, attributes: append([]attribute(nil), child.attributes...)}
+		twin := &element{name: child.name, line: child.line, attributes: slices.Clone(child.attributes)}
 		if err := p.adopt(to, twin, depth); err != nil {
 			return err
 		}

@@ -33,7 +33,10 @@ type ExitError struct {
 	hints []string
 }
 
+// Error returns the text of the cause.
 func (e *ExitError) Error() string { return e.cause.Error() }
+
+// Unwrap returns the cause.
 func (e *ExitError) Unwrap() error { return e.cause }
 
 // Usagef returns an error for a wrong command line.

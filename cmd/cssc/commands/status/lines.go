@@ -26,7 +26,7 @@ func (l *factLines) add(format string, values ...any) {
 			values[i] = cli.YesNo(field.Bool())
 		}
 	}
-	fmt.Fprintf(l, format, values...)
+	fmt.Fprintf(&l.Builder, format, values...)
 }
 
 // addInGroup is add, and ends the line with the group unless that is the default one.

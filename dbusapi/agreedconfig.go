@@ -82,7 +82,7 @@ func (c *Client) ConfigHistory(ctx context.Context) (levels.ConfigHistory, error
 		rows    []configRow
 		history levels.ConfigHistory
 	)
-	if err := c.manager(ctx, "ConfigHistory", []any{uint64(0)}, &rows, &history.Confirmed); err != nil {
+	if err := c.manager(ctx, "ConfigHistory", []any{noFlags}, &rows, &history.Confirmed); err != nil {
 		return levels.ConfigHistory{}, err
 	}
 	history.Entries = lists.Map(rows, func(row configRow) levels.ConfigEntry {
@@ -100,7 +100,7 @@ func (c *Client) ConfigHistory(ctx context.Context) (levels.ConfigHistory, error
 // Rollout returns how far each node is with a generation of the configuration.
 func (c *Client) Rollout(ctx context.Context, generation uint64) ([]levels.NodeRollout, error) {
 	var rows []rolloutRow
-	if err := c.manager(ctx, "Rollout", []any{generation, uint64(0)}, &rows); err != nil {
+	if err := c.manager(ctx, "Rollout", []any{generation, noFlags}, &rows); err != nil {
 		return nil, err
 	}
 

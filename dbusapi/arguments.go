@@ -1,6 +1,7 @@
 package dbusapi
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -143,10 +144,7 @@ func parseRegistration(body []any) (levels.Registration, error) {
 		allowed = append(allowed, option{"unit", "s"}, option{"renew", "b"})
 	}
 	position, err := checkPosition(sequence, level)
-	if err != nil {
-		return registration, err
-	}
-	if err = checkComponent(component); err != nil {
+	if err = cmp.Or(err, checkComponent(component)); err != nil {
 		return registration, err
 	}
 	values, err := decodeOptions(given, allowed)

@@ -104,9 +104,9 @@ type preparedCall struct {
 	// isSlow is set if the call may take long, for reasons other than the event loop. Every user may make such calls, so
 	// they have a limit that leaves workers for root and for callbacks.
 	isSlow bool
-	run    func(ctx context.Context) ([]any, error)
+	run    runner
 	// instead, if set, replaces the error of a call that polkit denies. It must not call the backend.
-	instead func(ctx context.Context) ([]any, error)
+	instead runner
 }
 
 // method describes one method with the types of its arguments.
@@ -118,6 +118,9 @@ type method struct {
 
 // preparer checks the values of the arguments, after method.check has checked their types and the flags.
 type preparer func(c *call) (preparedCall, error)
+
+// runner performs a call, and returns the values of its reply.
+type runner func(ctx context.Context) ([]any, error)
 
 // check compares the types of the arguments with the method's signature, and rejects undefined flags.
 func (m *method) check(c *call) error {

@@ -67,7 +67,7 @@ func checkpointSignals(before, after *Status) (messages []*dbus.Message) {
 
 // Checkpoint returns the newest checkpoint of a component, or the zero value. The call needs a master, which confirms the answer.
 func (c *Client) Checkpoint(ctx context.Context, component string) (found levels.Checkpoint, err error) {
-	err = c.manager(ctx, "GetCheckpoint", []any{component, uint64(0)}, &found.Data, &found.Version, (*uint64)(&found.Term))
+	err = c.manager(ctx, "GetCheckpoint", []any{component, noFlags}, &found.Data, &found.Version, (*uint64)(&found.Term))
 
 	return found, err
 }
@@ -77,7 +77,7 @@ func (c *Client) Checkpoint(ctx context.Context, component string) (found levels
 // levels.ErrTryAgain or ErrTimeout the checkpoint may have been saved, and the call may be repeated.
 func (c *Client) SetCheckpoint(ctx context.Context, component string, term levels.Term, data []byte) (version uint64, err error) {
 	if err = checkCheckpoint(component, data); err == nil {
-		err = c.manager(ctx, "SetCheckpoint", []any{component, uint64(term), data, uint64(0)}, &version)
+		err = c.manager(ctx, "SetCheckpoint", []any{component, uint64(term), data, noFlags}, &version)
 	}
 
 	return version, err

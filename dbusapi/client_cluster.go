@@ -13,7 +13,7 @@ import (
 // node, so it may take seconds. The field By of the request is not sent.
 func (c *Client) Keys(ctx context.Context, request levels.KeyRequest) ([]levels.KeyView, error) {
 	var rows []keyRow
-	if err := c.manager(ctx, "Keys", []any{request.Verb.String(), request.Key, uint64(0)}, &rows); err != nil {
+	if err := c.manager(ctx, "Keys", []any{request.Verb.String(), request.Key, noFlags}, &rows); err != nil {
 		return nil, err
 	}
 	return lists.Map(rows, func(row keyRow) levels.KeyView {
@@ -26,7 +26,7 @@ func (c *Client) Keys(ctx context.Context, request levels.KeyRequest) ([]levels.
 // ResetVoter founds the cluster without the unreachable nodes, if no reachable node has a record of the voters.
 // The caller confirms that those nodes are off and stay off; otherwise there may be two masters.
 func (c *Client) ResetVoter(ctx context.Context) error {
-	return c.request(ctx, "ResetVoter", uint64(0))
+	return c.request(ctx, "ResetVoter", noFlags)
 }
 
 // Failover passes on an operator's statement that a node is off. The field By of the request is not
@@ -36,7 +36,7 @@ func (c *Client) Failover(ctx context.Context, request levels.FailoverRequest) e
 		"reason": request.Reason, optionAcceptLoss: request.AcceptsDataLoss, optionForce: request.Force, optionLastResort: request.IsLastResort,
 	})
 
-	return c.request(ctx, "Failover", string(request.Fenced), uint64(0), options)
+	return c.request(ctx, "Failover", string(request.Fenced), noFlags, options)
 }
 
 // givenOptions makes the values the a{sv} of a request. It deletes zero values, because an agent refuses the keys that it does not know.

@@ -75,9 +75,8 @@ func (h *handlerQueue) run() {
 // closedTags holds the newest tags that were answered or canceled. A list of open invocations that
 // was requested earlier may still contain them. The client's lock guards it.
 type closedTags struct {
-	tags map[levels.Tag]bool
-	ring []levels.Tag
-	next int
+	tags  map[levels.Tag]bool
+	order []levels.Tag // oldest first
 }
 
 func newClosedTags() *closedTags { return &closedTags{tags: map[levels.Tag]bool{}} }
@@ -87,14 +86,11 @@ func (a *closedTags) add(tag levels.Tag) {
 		return
 	}
 	a.tags[tag] = true
-	if len(a.ring) < maxClosedTags {
-		a.ring = append(a.ring, tag)
-
-		return
+	a.order = append(a.order, tag)
+	if len(a.order) > maxClosedTags {
+		delete(a.tags, a.order[0])
+		a.order = a.order[1:]
 	}
-	delete(a.tags, a.ring[a.next])
-	a.ring[a.next] = tag
-	a.next = (a.next + 1) % maxClosedTags
 }
 
 // parseCallback reads the body of a Callback signal and checks its types.

@@ -142,25 +142,25 @@ func historyLimit(limit int) uint32 { return uint32(max(0, min(limit, maxHistory
 
 // StatusText returns the JSON document that Status decodes.
 func (c *Client) StatusText(ctx context.Context) (string, error) {
-	return fetch[string](ctx, c, "GetStatus", uint64(0))
+	return fetch[string](ctx, c, "GetStatus", noFlags)
 }
 
 // History returns the newest run records first, each as a JSON document. A limit of 0 returns all
 // stored records.
 func (c *Client) History(ctx context.Context, limit int) ([]string, error) {
-	return fetch[[]string](ctx, c, "History", historyLimit(limit), uint64(0))
+	return fetch[[]string](ctx, c, "History", historyLimit(limit), noFlags)
 }
 
 // NodeStatusText returns the status document of any node. It returns levels.ErrNoSuchNode for an
 // unknown node and levels.ErrUnreachable for one that does not answer.
 func (c *Client) NodeStatusText(ctx context.Context, node levels.NodeID) (string, error) {
-	return fetch[string](ctx, c, "NodeStatus", string(node), uint64(0))
+	return fetch[string](ctx, c, "NodeStatus", string(node), noFlags)
 }
 
 // NodeHistory returns the run records of any node that fit into one response. Errors are as for
 // NodeStatusText.
 func (c *Client) NodeHistory(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
-	return fetch[[]string](ctx, c, "NodeHistory", string(node), historyLimit(limit), uint64(0))
+	return fetch[[]string](ctx, c, "NodeHistory", string(node), historyLimit(limit), noFlags)
 }
 
 // MasterReady returns the master and its term if it is ready, or else levels.ErrTryAgain.
@@ -181,25 +181,25 @@ func (c *Client) Config(ctx context.Context, key string) (any, error) {
 
 // Retry invokes the failed participants of a held run again.
 func (c *Client) Retry(ctx context.Context, sequence levels.Sequence) error {
-	return c.request(ctx, "Retry", sequence.String(), uint64(0))
+	return c.request(ctx, "Retry", sequence.String(), noFlags)
 }
 
 // Skip continues a held run without its failed participants.
 func (c *Client) Skip(ctx context.Context, sequence levels.Sequence) error {
-	return c.request(ctx, "Skip", sequence.String(), uint64(0))
+	return c.request(ctx, "Skip", sequence.String(), noFlags)
 }
 
 // Abort ends a held run as failed.
 func (c *Client) Abort(ctx context.Context, sequence levels.Sequence) error {
-	return c.request(ctx, "Abort", sequence.String(), uint64(0))
+	return c.request(ctx, "Abort", sequence.String(), noFlags)
 }
 
 // Sync starts missing members of reached levels.
 func (c *Client) Sync(ctx context.Context) error {
-	return c.request(ctx, "Sync", uint64(0))
+	return c.request(ctx, "Sync", noFlags)
 }
 
 // Reload makes the agent load its configuration again.
 func (c *Client) Reload(ctx context.Context) error {
-	return c.request(ctx, "Reload", uint64(0))
+	return c.request(ctx, "Reload", noFlags)
 }

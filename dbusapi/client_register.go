@@ -330,7 +330,7 @@ func (c *Client) subscribeCancellation(ctx context.Context, link *clientLink) er
 	if isSubscribed {
 		return nil
 	}
-	err := link.manager(ctx, "SubscribeCancellation", []any{uint64(0)})
+	err := link.manager(ctx, "SubscribeCancellation", []any{noFlags})
 	if err != nil && !errors.Is(err, levels.ErrAlreadyRegistered) {
 		return err
 	}
@@ -344,7 +344,7 @@ func (c *Client) subscribeCancellation(ctx context.Context, link *clientLink) er
 // listed returns the registrations that the agent has for this connection.
 func (l *clientLink) listed(ctx context.Context) (map[registrationKey]dbus.ObjectPath, error) {
 	var rows []registrationRow
-	if err := l.manager(ctx, "ListRegistrations", []any{uint64(0)}, &rows); err != nil {
+	if err := l.manager(ctx, "ListRegistrations", []any{noFlags}, &rows); err != nil {
 		return nil, err
 	}
 	registered := map[registrationKey]dbus.ObjectPath{}

@@ -40,8 +40,8 @@ func prepareApplyWith(c *call, allowed []option, apply func(context.Context, lev
 	if err != nil {
 		return preparedCall{}, fmt.Errorf("apply: %w", err)
 	}
-	request.Force, _ = values["force"].(bool)
-	request.KeepKeys, _ = values["keep-keys"].(bool)
+	request.Force = values["force"] == true
+	request.KeepKeys = values["keep-keys"] == true
 	if base, isSet := values["base"].(uint64); isSet {
 		request.Base = &base
 	}
@@ -142,5 +142,5 @@ func dryRunFlag(dryRun bool) uint64 { return flagIf(dryRun, FlagDryRun) }
 
 // ForgetCluster removes the agent's node from its cluster, so that it can join another one.
 func (c *Client) ForgetCluster(ctx context.Context) error {
-	return c.request(ctx, "ForgetCluster", uint64(0))
+	return c.request(ctx, "ForgetCluster", noFlags)
 }

@@ -52,5 +52,5 @@ func (c *Client) Fence(ctx context.Context, request levels.FenceRequest) (uint64
 // FenceHistory returns the newest attempts that a node has made first, as JSON documents of levels.FenceAttempt. An empty name
 // means the agent's node, and a limit of 0 all that fit into one response.
 func (c *Client) FenceHistory(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
-	return fetch[[]string](ctx, c, "FenceHistory", string(node), historyLimit(limit), uint64(0))
+	return fetch[[]string](ctx, c, "FenceHistory", string(node), historyLimit(limit), noFlags)
 }

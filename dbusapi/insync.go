@@ -117,7 +117,7 @@ func replicaText(given string) string { return shorten(failureText(given), level
 // InSync returns the nodes that have every acknowledged write of a component, or none if it has no set. The master confirms the
 // answer, so the call fails without one. Status.Replication has this node's copy.
 func (c *Client) InSync(ctx context.Context, component string) ([]levels.NodeID, error) {
-	members, err := fetch[[]string](ctx, c, "GetInSync", component, uint64(0))
+	members, err := fetch[[]string](ctx, c, "GetInSync", component, noFlags)
 
 	return lists.Convert[levels.NodeID](members), err
 }
@@ -138,14 +138,14 @@ func (c *Client) RemoveInSync(ctx context.Context, component string, term levels
 }
 
 func (c *Client) changeInSync(ctx context.Context, method string, change levels.InSyncChange) ([]levels.NodeID, error) {
-	members, err := fetch[[]string](ctx, c, method, change.Component, uint64(change.Term), lists.Convert[string](change.Nodes), uint64(0))
+	members, err := fetch[[]string](ctx, c, method, change.Component, uint64(change.Term), lists.Convert[string](change.Nodes), noFlags)
 
 	return lists.Convert[levels.NodeID](members), err
 }
 
 // DeleteInSync deletes the in-sync set of a component, so that it no longer restricts which nodes are promoted. It fails like AddInSync.
 func (c *Client) DeleteInSync(ctx context.Context, component string, term levels.Term) error {
-	return c.request(ctx, "DeleteInSync", component, uint64(term), uint64(0))
+	return c.request(ctx, "DeleteInSync", component, uint64(term), noFlags)
 }
 
 // ReportReplicas replaces what this node's service has reported about a component, for status and metrics on all nodes. The master's
@@ -155,5 +155,5 @@ func (c *Client) ReportReplicas(ctx context.Context, component string, reports .
 		return replicaRow{string(r.Node), r.LagBytes, replicaText(r.State), replicaText(r.Obstacle)}
 	})
 
-	return c.request(ctx, "ReportReplicas", component, rows, uint64(0))
+	return c.request(ctx, "ReportReplicas", component, rows, noFlags)
 }

@@ -17,5 +17,5 @@ func prepareRecords(read func(ctx context.Context, node levels.NodeID, limit int
 // NodeLog returns the newest entries of a node's log first, as JSON documents of levels.LogEntry. An empty name means the agent's node,
 // and a limit of 0 all that fit into one response.
 func (c *Client) NodeLog(ctx context.Context, node levels.NodeID, limit int) ([]string, error) {
-	return fetch[[]string](ctx, c, "NodeLog", string(node), historyLimit(limit), uint64(0))
+	return fetch[[]string](ctx, c, "NodeLog", string(node), historyLimit(limit), noFlags)
 }

@@ -92,12 +92,12 @@ func slowCall[T any](read func(context.Context) (T, error)) preparedCall {
 }
 
 // namedCall returns a call of which polkit learns only the name of the operation.
-func namedCall(operation string, run func(context.Context) ([]any, error)) preparedCall {
+func namedCall(operation string, run runner) preparedCall {
 	return preparedCall{details: map[string]string{"operation": operation}, run: run}
 }
 
 // componentCall returns a call of which polkit learns only the component.
-func componentCall(component string, run func(context.Context) ([]any, error)) preparedCall {
+func componentCall(component string, run runner) preparedCall {
 	return preparedCall{details: map[string]string{"component": component}, run: run}
 }
 
@@ -183,12 +183,9 @@ func (s *Server) prepareSubscribe(c *call) (preparedCall, error) {
 // prepareOperation returns the preparation of an operation. Its result is the path of the operation, or the steps of a dry run.
 func (s *Server) prepareOperation(verb string, dryRun bool) preparer {
 	return func(c *call) (preparedCall, error) {
-		now, err := s.status()
-		if err != nil {
-			return preparedCall{}, fmt.Errorf("%s operation: %w", verb, err)
-		}
+		now, unready := s.status()
 		request, err := parseOperation(c.body)
-		if err != nil {
+		if err = cmp.Or(unready, err); err != nil {
 			return preparedCall{}, fmt.Errorf("%s operation: %w", verb, err)
 		}
 		node, err := parseNode(c.body[1].(string))

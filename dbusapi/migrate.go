@@ -17,5 +17,5 @@ func (s *Server) prepareMigrate(node levels.NodeID, c *call) (preparedCall, erro
 
 // Migrate performs a step of cssc migrate on a node, and returns the state of that node. The documents are private to that command.
 func (c *Client) Migrate(ctx context.Context, node levels.NodeID, request []byte) (report string, err error) {
-	return fetch[string](ctx, c, "Migrate", string(node), request, uint64(0))
+	return fetch[string](ctx, c, "Migrate", string(node), request, noFlags)
 }

@@ -73,13 +73,9 @@ func RegistrationPath(id levels.RegistrationID) dbus.ObjectPath {
 
 // parseNumberedPath is the inverse of OperationPath and RegistrationPath.
 func parseNumberedPath(path dbus.ObjectPath, prefix string) (uint64, bool) {
-	digits, found := strings.CutPrefix(string(path), prefix)
-	if !found {
-		return 0, false
-	}
-	number, err := strconv.ParseUint(digits, 10, 64)
+	number, _ := strconv.ParseUint(strings.TrimPrefix(string(path), prefix), 10, 64) // after an error, the paths differ
 
-	return number, err == nil && strconv.FormatUint(number, 10) == digits
+	return number, string(path) == prefix+strconv.FormatUint(number, 10)
 }
 
 // unescape is the inverse of busconn.Escape. ok is false for a text that this cannot return.
@@ -88,3 +84,6 @@ func unescape(text string) (plain string, ok bool) {
 
 	return plain, busconn.Escape(plain) == text
 }
+
+// noFlags is the value of the flags argument when no flag is set.
+const noFlags uint64 = 0

@@ -108,7 +108,7 @@ func (o *objectTree) object(path dbus.ObjectPath) (object, bool) {
 		return object{
 			iface:      ManagerInterface,
 			children:   func() []string { return []string{"node", "operation", "registration"} },
-			properties: func() map[string]dbus.Variant { return readProperties(managerProperties(), now.Status) },
+			properties: func() map[string]dbus.Variant { return readProperties(managerProperties(now.Status)) },
 		}, true
 	case now == nil:
 		return object{}, false

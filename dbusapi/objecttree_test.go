@@ -27,10 +27,10 @@ func TestDescriptionTablesAndManPageAgree(t *testing.T) {
 	explained := membersOfManual(string(page))
 	server := New(Options{Backend: newFakeAgent()})
 	tables := map[string][]string{
-		ManagerInterface:      propertyLines(managerProperties()),
-		NodeInterface:         propertyLines(nodeProperties()),
-		OperationInterface:    propertyLines(operationProperties()),
-		RegistrationInterface: propertyLines(registrationProperties()),
+		ManagerInterface:      propertyLines(managerProperties),
+		NodeInterface:         propertyLines(nodeProperties),
+		OperationInterface:    propertyLines(operationProperties),
+		RegistrationInterface: propertyLines(registrationProperties),
 	}
 	for name, properties := range tables {
 		described, err := describe(name)
@@ -140,11 +140,11 @@ func memberLine(name string, arguments []argument) string {
 	return name + "(" + strings.Join(texts, ", ") + ")"
 }
 
-func propertyLines[T any](table []property[T]) []string {
-	var zero T
+func propertyLines[T any](list func(*T) []property) []string {
+	table := list(new(T))
 	lines := make([]string, len(table))
 	for index, row := range table {
-		lines[index] = fmt.Sprintf("%s %s %s", row.name, dbus.SignatureOf(row.get(&zero)), row.emits)
+		lines[index] = fmt.Sprintf("%s %s %s", row.name, dbus.SignatureOf(row.value), row.emits)
 	}
 
 	return lines
@@ -237,7 +237,8 @@ func TestPropertiesInterface(t *testing.T) {
 	conn := bus.Connect(t)
 	body, name, _ := ask(t, conn, RootPath, propertiesInterface+".GetAll", ManagerInterface)
 	all := body[0].(map[string]dbus.Variant)
-	if name != "" || len(all) != len(managerProperties()) || all["Role"].Value() != "master" || all["ReachedLevel"].Value() != "last" {
+	if name != "" || len(all) != len(managerProperties(&Status{})) || all["Role"].Value() != "master" ||
+		all["ReachedLevel"].Value() != "last" {
 		t.Fatalf("GetAll gave %s %v", name, all)
 	}
 	if body, _, _ = ask(t, conn, RootPath, propertiesInterface+".GetAll", peerInterface); len(body[0].(map[string]dbus.Variant)) != 0 {

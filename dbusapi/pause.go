@@ -31,9 +31,9 @@ func (s *Server) prepareResume(_ *call) (preparedCall, error) {
 	return namedCall("resume", func(ctx context.Context) ([]any, error) { return result(s.backend.Resume(ctx, callerText(ctx))) }), nil
 }
 
-func pausedUntil(s *Status) any {
+func pausedUntil(s *Status) uint64 {
 	if s.Pause == nil {
-		return uint64(0)
+		return 0
 	}
 
 	return uint64(max(s.Pause.Until.UnixMicro(), 0))
@@ -46,7 +46,7 @@ func (c *Client) Pause(ctx context.Context, request levels.PauseRequest) (levels
 		until  uint64
 		missed []string
 	)
-	arguments := []any{uint64(max(request.Length.Microseconds(), 0)), uint64(0), reasonOption(request.Reason)}
+	arguments := []any{uint64(max(request.Length.Microseconds(), 0)), noFlags, reasonOption(request.Reason)}
 	if err := c.manager(ctx, "Pause", arguments, &until, &missed); err != nil {
 		return levels.PauseResult{}, err
 	}
@@ -58,5 +58,5 @@ func (c *Client) Pause(ctx context.Context, request levels.PauseRequest) (levels
 
 // Resume ends the pause, and reports whether there was one.
 func (c *Client) Resume(ctx context.Context) (wasPaused bool, err error) {
-	return fetch[bool](ctx, c, "Resume", uint64(0))
+	return fetch[bool](ctx, c, "Resume", noFlags)
 }

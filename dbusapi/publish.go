@@ -83,18 +83,17 @@ func propertySignals(before, after *Status) []*dbus.Message {
 			messages = append(messages, signalMessage("", path, propertiesInterface, "PropertiesChanged", iface, changed, []string{}))
 		}
 	}
-	add(RootPath, ManagerInterface, changedProperties(managerProperties(), before, after))
-	ofNodes := nodeProperties()
+	add(RootPath, ManagerInterface, changedProperties(managerProperties(before), managerProperties(after)))
 	for index := range after.Nodes {
 		now := &after.Nodes[index]
 		if old := nodeAt(before, index, now.Node); old != nil {
-			add(NodePath(now.Node), NodeInterface, changedProperties(ofNodes, old, now))
+			add(NodePath(now.Node), NodeInterface, changedProperties(nodeProperties(old), nodeProperties(now)))
 		}
 	}
 	for index := range after.Operations {
 		now := &after.Operations[index]
 		if old := lists.FindPointer(before.Operations, func(o *levels.OperationView) bool { return o.ID == now.ID }); old != nil && *old != *now {
-			add(OperationPath(now.ID), OperationInterface, changedProperties(operationProperties(), old, now))
+			add(OperationPath(now.ID), OperationInterface, changedProperties(operationProperties(old), operationProperties(now)))
 		}
 	}
 

@@ -126,9 +126,8 @@ func (s *session) DeliverSignal(iface, name string, signal *dbus.Signal) {
 	if signal.Sender != driverName || iface != driverName || name != "NameOwnerChanged" || len(signal.Body) != 3 {
 		return
 	}
-	vanished, isText := signal.Body[0].(string)
-	owner, alsoText := signal.Body[2].(string)
-	if isText && alsoText && owner == "" && strings.HasPrefix(vanished, ":") {
+	vanished, _ := signal.Body[0].(string)
+	if signal.Body[2] == "" && strings.HasPrefix(vanished, ":") {
 		s.callQueue.queueDisconnect(vanished)
 	}
 }

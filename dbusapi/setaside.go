@@ -54,5 +54,5 @@ func (c *Client) ReportSetAside(ctx context.Context, component string, list ...l
 		}
 	}
 
-	return c.request(ctx, "ReportSetAside", component, slices.Concat(recent, old)[:min(len(list), levels.MaxSetAside)], uint64(0))
+	return c.request(ctx, "ReportSetAside", component, slices.Concat(recent, old)[:min(len(list), levels.MaxSetAside)], noFlags)
 }

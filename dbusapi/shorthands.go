@@ -1,6 +1,7 @@
 package dbusapi
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -14,12 +15,9 @@ type shorthand func(argument string) (machine.OperationRequested, levels.NodeID,
 // prepareShorthand returns the preparation of a method that stands for a common use of RequestOperation.
 func (s *Server) prepareShorthand(translate shorthand) preparer {
 	return func(c *call) (preparedCall, error) {
-		now, err := s.status()
-		if err != nil {
-			return preparedCall{}, fmt.Errorf("%s: %w", strings.ToLower(c.member), err)
-		}
+		now, unready := s.status()
 		request, node, err := translate(c.body[0].(string))
-		if err != nil {
+		if err = cmp.Or(unready, err); err != nil {
 			return preparedCall{}, fmt.Errorf("%s: %w", strings.ToLower(c.member), err)
 		}
 

@@ -15,12 +15,20 @@ type checkResult struct {
 	why string
 }
 
+func passing(format string, args ...any) checkResult {
+	return checkResult{good: true, why: fmt.Sprintf(format, args...)}
+}
+
+func failing(format string, args ...any) checkResult {
+	return checkResult{why: fmt.Sprintf(format, args...)}
+}
+
 // check returns the result of a health check other than /live for the published status. leased is the
 // result of the lease check for /master and is valid only now.
 func check(path string, s *levels.Status, leased bool) checkResult {
 	switch {
 	case s == nil:
-		return checkResult{why: "the agent is starting"}
+		return failing("the agent is starting")
 	case path == pathMaster:
 		return checkMaster(s, leased)
 	case path == pathVice:
@@ -40,11 +48,11 @@ func whileServing(s *levels.Status, result checkResult) checkResult {
 	case !result.good, s.IsServing():
 		return result
 	case s.Outage != "":
-		return checkResult{why: fmt.Sprintf("%s is %s, and %s", s.Node, s.Role, diagnose.OutageText(s))}
+		return failing("%s is %s, and %s", s.Node, s.Role, diagnose.OutageText(s))
 	case s.Master == "":
 		return checkResult{why: result.why}
 	default:
-		return checkResult{why: result.why + ", and not ready for service"}
+		return failing("%s, and not ready for service", result.why)
 	}
 }
 
@@ -53,15 +61,15 @@ func whileServing(s *levels.Status, result checkResult) checkResult {
 func checkMaster(s *levels.Status, leased bool) checkResult {
 	switch failed := s.Impairment(); {
 	case s.Role != levels.RoleMaster:
-		return checkResult{why: fmt.Sprintf("%s is %s: %s", s.Node, s.Role, masterText(s))}
+		return failing("%s is %s: %s", s.Node, s.Role, masterText(s))
 	case !leased:
-		return checkResult{why: fmt.Sprintf("%s was master of term %d, and its lease has expired", s.Node, s.Term)}
+		return failing("%s was master of term %d, and its lease has expired", s.Node, s.Term)
 	case !s.MasterReady:
-		return checkResult{why: fmt.Sprintf("%s is master of term %d and not ready for service: %s", s.Node, s.Term, runningText(s))}
+		return failing("%s is master of term %d and not ready for service: %s", s.Node, s.Term, runningText(s))
 	case failed != "":
-		return checkResult{why: fmt.Sprintf("%s is master of term %d and not ready for service: %s", s.Node, s.Term, failed)}
+		return failing("%s is master of term %d and not ready for service: %s", s.Node, s.Term, failed)
 	default:
-		return checkResult{good: true, why: fmt.Sprintf("%s is master of term %d", s.Node, s.Term)}
+		return passing("%s is master of term %d", s.Node, s.Term)
 	}
 }
 
@@ -69,17 +77,17 @@ func checkMaster(s *levels.Status, leased bool) checkResult {
 func checkVice(s *levels.Status) checkResult {
 	switch failed := s.Impairment(); {
 	case s.Role != levels.RoleVice:
-		return checkResult{why: fmt.Sprintf("%s is %s: %s", s.Node, s.Role, masterText(s))}
+		return failing("%s is %s: %s", s.Node, s.Role, masterText(s))
 	case s.Master == "":
-		return checkResult{why: fmt.Sprintf("%s is vice: %s", s.Node, masterText(s))}
+		return failing("%s is vice: %s", s.Node, masterText(s))
 	case !s.Ready || s.State != levels.StateUp || isChangingRole(s):
-		return checkResult{why: fmt.Sprintf("%s is vice and not ready for service: %s", s.Node, runningText(s))}
+		return failing("%s is vice and not ready for service: %s", s.Node, runningText(s))
 	case failed != "":
-		return checkResult{why: fmt.Sprintf("%s is vice and not ready for service: %s", s.Node, failed)}
+		return failing("%s is vice and not ready for service: %s", s.Node, failed)
 	case len(s.OwnCopies(levels.FreshnessStale)) > 0:
 		return checkReplica(s)
 	default:
-		return checkResult{good: true, why: fmt.Sprintf("%s is vice: %s", s.Node, masterText(s))}
+		return passing("%s is vice: %s", s.Node, masterText(s))
 	}
 }
 
@@ -87,27 +95,27 @@ func checkVice(s *levels.Status) checkResult {
 func checkReplica(s *levels.Status) checkResult {
 	switch stale, current := s.OwnCopies(levels.FreshnessStale), s.OwnCopies(levels.FreshnessCurrent); {
 	case len(stale) > 0:
-		return checkResult{why: fmt.Sprintf("%s is %s, and too old for the readers of %s", s.Node, s.Role, strings.Join(stale, ", "))}
+		return failing("%s is %s, and too old for the readers of %s", s.Node, s.Role, strings.Join(stale, ", "))
 	case len(current) == 0:
-		return checkResult{why: fmt.Sprintf("%s is %s, and no service reports a standby here", s.Node, s.Role)}
+		return failing("%s is %s, and no service reports a standby here", s.Node, s.Role)
 	case s.State != levels.StateUp:
-		return checkResult{why: fmt.Sprintf("%s is %s: %s", s.Node, s.State, runningText(s))}
+		return failing("%s is %s: %s", s.Node, s.State, runningText(s))
 	default:
-		return checkResult{good: true, why: fmt.Sprintf("%s is %s, with a current copy of %s", s.Node, s.Role, strings.Join(current, ", "))}
+		return passing("%s is %s, with a current copy of %s", s.Node, s.Role, strings.Join(current, ", "))
 	}
 }
 
 // checkNode requires a complete init whose members run, and no shutdown. The roles and their services do not matter.
 func checkNode(s *levels.Status) checkResult {
 	if !s.Ready || s.State != levels.StateUp {
-		return checkResult{why: fmt.Sprintf("%s is %s: %s", s.Node, s.State, runningText(s))}
+		return failing("%s is %s: %s", s.Node, s.State, runningText(s))
 	}
 
 	if failed := s.ImpairmentOf(isOfEveryNode); failed != "" {
-		return checkResult{why: fmt.Sprintf("%s is not ready for service: %s", s.Node, failed)}
+		return failing("%s is not ready for service: %s", s.Node, failed)
 	}
 
-	return checkResult{good: true, why: fmt.Sprintf("%s is up, %s: %s", s.Node, s.Role, masterText(s))}
+	return passing("%s is up, %s: %s", s.Node, s.Role, masterText(s))
 }
 
 func isOfEveryNode(target levels.Target) bool {

@@ -3,16 +3,14 @@ package endpoints
 import (
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // exportFenceDevices exports the devices that have been asked at least once, so that an agent that starts raises no alert.
 func exportFenceDevices(to exporter, s *levels.Status) {
-	usable := to.family(prometheus.GaugeValue, "cssc_fence_device_usable",
+	usable := to.gauges("cssc_fence_device_usable",
 		"Whether this node could use a fence device at its last check or use.", "device", "target", "agent")
-	checked := to.family(prometheus.GaugeValue, "cssc_fence_device_checked_timestamp_seconds",
+	checked := to.gauges("cssc_fence_device_checked_timestamp_seconds",
 		"Time of the last check or use of a fence device.", "device")
 	for _, device := range s.FenceDevices {
 		if device.State != levels.FenceUnknown {

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
@@ -73,7 +71,7 @@ func selectedGroup(cluster sources, r *http.Request) (group string, mayExist boo
 }
 
 func exportGroups(to exporter, cluster sources) {
-	running := to.family(prometheus.GaugeValue, "cssc_group_running", "Whether the agent of this node runs a group.", "group")
+	running := to.gauges("cssc_group_running", "Whether the agent of this node runs a group.", "group")
 	for _, group := range listedGroups(cluster) {
 		running(boolValue(sourceOf(cluster, group).Status() != nil), group)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -91,14 +92,14 @@ func (h *handler) serveGroup(w http.ResponseWriter, r *http.Request, group strin
 
 // within runs the handler if a slot is free, and refuses the request otherwise.
 func (h *handler) within(w http.ResponseWriter, r *http.Request, slots chan struct{}, do http.HandlerFunc) {
-	select {
-	case slots <- struct{}{}:
-		defer func() { <-slots }()
-		do(w, r)
-	default:
+	if !async.Offer(slots, struct{}{}) {
 		h.metricSet.rejected.Inc()
 		h.answer(w, r, http.StatusServiceUnavailable, "too many requests at the same time; try again")
+
+		return
 	}
+	defer func() { <-slots }()
+	do(w, r)
 }
 
 // serveMaster checks the lease last. The connection checks it again before it sends a 200.
@@ -127,7 +128,7 @@ func (h *handler) serveLive(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	h.metricSet.heartbeat.Set(time.Since(started).Seconds())
-	h.respond(w, r, checkResult{good: true, why: "the agent's event loop responds"})
+	h.respond(w, r, passing("the agent's event loop responds"))
 }
 
 func (h *handler) respond(w http.ResponseWriter, r *http.Request, result checkResult) {

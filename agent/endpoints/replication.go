@@ -1,17 +1,14 @@
 package endpoints
 
 import (
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/cssc-ha/cssc/levels"
 )
 
 // exportReplication exports the gauges of the replicated services. A lag that is not known has no value.
 func exportReplication(to exporter, s *levels.Status) {
-	const gauge = prometheus.GaugeValue
-	inSync := to.family(gauge, "cssc_replica_in_sync", "Whether a node is in the in-sync set of a component.", "component", "replica")
-	lag := to.family(gauge, "cssc_replica_lag_bytes", "How far a node's copy is behind the master's.", "component", "replica")
-	stale := to.family(gauge, "cssc_replica_stale", "Whether a standby's copy is too old for readers.", "component", "replica")
+	inSync := to.gauges("cssc_replica_in_sync", "Whether a node is in the in-sync set of a component.", "component", "replica")
+	lag := to.gauges("cssc_replica_lag_bytes", "How far a node's copy is behind the master's.", "component", "replica")
+	stale := to.gauges("cssc_replica_stale", "Whether a standby's copy is too old for readers.", "component", "replica")
 	for _, view := range s.Replication {
 		for _, replica := range view.Replicas {
 			if view.HasSet {

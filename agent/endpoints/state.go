@@ -42,8 +42,13 @@ func (e exporter) family(kind prometheus.ValueType, name, help string, labels ..
 	}
 }
 
+// gauges describes a family of gauges.
+func (e exporter) gauges(name, help string, labels ...string) func(value float64, labels ...string) {
+	return e.family(prometheus.GaugeValue, name, help, labels...)
+}
+
 func (e exporter) gauge(name, help string, value float64) {
-	e.family(prometheus.GaugeValue, name, help)(value)
+	e.gauges(name, help)(value)
 }
 
 func (e exporter) flag(name, help string, is bool) { e.gauge(name, help, boolValue(is)) }
@@ -89,9 +94,8 @@ func statusCollector(cluster sources, group string) collector {
 
 // exportMachine exports the gauges that only the default group has.
 func exportMachine(to exporter, s *levels.Status) {
-	const gauge = prometheus.GaugeValue
-	to.family(gauge, "cssc_build_info", "The agent's version; always 1.", "version", "goversion")(1, s.Version, runtime.Version())
-	to.family(gauge, "cssc_node_info", "The node's and its cluster's name; always 1.", "node", "cluster")(1, string(s.Node), s.Cluster)
+	to.gauges("cssc_build_info", "The agent's version; always 1.", "version", "goversion")(1, s.Version, runtime.Version())
+	to.gauges("cssc_node_info", "The node's and its cluster's name; always 1.", "node", "cluster")(1, string(s.Node), s.Cluster)
 	to.flag("cssc_reload_needed", "Whether the configuration files differ from the loaded configuration.", s.NeedReload)
 	exportFenceDevices(to, s)
 	exportNetworks(to, s)
@@ -105,9 +109,8 @@ func exportService(to exporter, source Source, s *levels.Status) {
 
 // exportNode exports the gauges of the node and its cluster.
 func exportNode(to exporter, s *levels.Status) {
-	const gauge = prometheus.GaugeValue
-	exportEnum(to.family(gauge, "cssc_role", "1 for the current role of the node, 0 for the others.", "role"), roles(), s.Role)
-	exportEnum(to.family(gauge, "cssc_state", "1 for the current state of the node, 0 for the others.", "state"), states(), s.State)
+	exportEnum(to.gauges("cssc_role", "1 for the current role of the node, 0 for the others.", "role"), roles(), s.Role)
+	exportEnum(to.gauges("cssc_state", "1 for the current state of the node, 0 for the others.", "state"), states(), s.State)
 	to.gauge("cssc_term", "The term of the mastership that the node knows.", float64(s.Term))
 	to.flag("cssc_quorate", "Whether a majority of the voters is reachable.", s.Quorate)
 	to.gauge("cssc_voters", "Nodes whose vote counts for the quorum.", float64(s.Voters))
@@ -124,7 +127,7 @@ func exportNode(to exporter, s *levels.Status) {
 	to.flag("cssc_ready", "Whether init is complete on this node.", s.Ready)
 	to.gauge("cssc_problems", advice.ProblemsMetric, float64(len(s.Problems)))
 
-	export := to.family(gauge, "cssc_diagnosis", "Problems of a kind that need an operator.", "kind", "severity")
+	export := to.gauges("cssc_diagnosis", "Problems of a kind that need an operator.", "kind", "severity")
 	counts := map[levels.ProblemKind]float64{}
 	for i := range s.Diagnosis {
 		counts[s.Diagnosis[i].Kind]++
@@ -146,7 +149,7 @@ func exportPause(to exporter, pause *levels.PauseView) {
 // exportActivity exports the gauges of runs, participants and operations.
 func exportActivity(to exporter, s *levels.Status) {
 	run := cmp.Or(s.Run, &levels.RunView{})
-	exportEnum(to.family(prometheus.GaugeValue, "cssc_sequence_running", "1 for the running sequence, 0 for the others.", "sequence"),
+	exportEnum(to.gauges("cssc_sequence_running", "1 for the running sequence, 0 for the others.", "sequence"),
 		levels.Sequences(), run.Sequence)
 	to.flag("cssc_sequence_held", "Whether the run waits for an operator or for the component that failed.", run.Phase == levels.PhaseHeld)
 	to.gauge("cssc_registrations", "Registered callbacks.", float64(len(s.Registrations)))

@@ -16,9 +16,9 @@ func (l *loop) processBatch(now levels.Instant) {
 	l.Role.Send()
 	batch := l.Queue
 	l.Queue = nil
-	for i := range l.Hooks {
-		if admit := l.Hooks[i].Admit; admit != nil {
-			batch = admit(now, batch)
+	for _, hooks := range l.Hooks {
+		if hooks.Admit != nil {
+			batch = hooks.Admit(now, batch)
 		}
 	}
 	responses, actions := l.stepLevels(now, batch, l.Disk.Append(now, l.loggedEvents(batch)))
@@ -73,9 +73,9 @@ func (l *loop) stepLevels(now levels.Instant, batch []core.Request, unsaved erro
 			actions = append(actions, result.Actions...)
 			l.noteStep(next, result)
 		}
-		for j := range l.Hooks {
-			if stepped := l.Hooks[j].Stepped; stepped != nil {
-				stepped(next, responses[i])
+		for _, hooks := range l.Hooks {
+			if hooks.Stepped != nil {
+				hooks.Stepped(next, responses[i])
 			}
 		}
 	}

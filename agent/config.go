@@ -38,9 +38,9 @@ func (l *loop) applyConfig(loaded *config.Config) {
 	l.Resync.Request()
 	l.Problems.Check("peers", levels.ProblemConfigRejected, problems.Wrap(l.gossip.peers.Reconfigure(*next), "the new node table"))
 	_ = l.stepElection(election.Configured{Config: next.Election()})
-	for i := range l.Hooks {
-		if configured := l.Hooks[i].Configured; configured != nil {
-			configured()
+	for _, hooks := range l.Hooks {
+		if hooks.Configured != nil {
+			hooks.Configured()
 		}
 	}
 	l.Journal.Log(journal.ConfigReloaded, "hash", next.Hash, "files", len(next.Files))

@@ -91,8 +91,8 @@ func (l *loop) noteElection(event election.Event, err error) {
 		}
 	default:
 	}
-	for i := range l.Hooks {
-		if elected := l.Hooks[i].Elected; elected != nil && elected(event, err) {
+	for _, hooks := range l.Hooks {
+		if hooks.Elected != nil && hooks.Elected(event, err) {
 			l.eventful = true
 		}
 	}

@@ -77,9 +77,9 @@ func (l *loop) publishState() {
 		RunningLevel: runningLevel(view), Problem: problem.Text, ProblemKind: problem.Kind, InBackoff: view.Barred != nil,
 		StillServing: len(l.Role.StillRunning()) > 0, Faults: levels.PackFaults(view.Faults), Standing: view.Recovery.Standing,
 	}
-	for i := range l.Hooks {
-		if hook := l.Hooks[i].Gossip; hook != nil {
-			hook(&state)
+	for _, hooks := range l.Hooks {
+		if hooks.Gossip != nil {
+			hooks.Gossip(&state)
 		}
 	}
 	if state != l.gossip.published {

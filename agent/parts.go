@@ -107,9 +107,9 @@ func (l *loop) newCore(log journal.Writer) *core.Core {
 }
 
 func (l *loop) addHolds(holds mastership.Holds) mastership.Holds {
-	for i := range l.Hooks {
-		if hook := l.Hooks[i].Hold; hook != nil {
-			if hold := hook(); hold.Blocks != 0 || hold.Problem.Text != "" {
+	for _, hooks := range l.Hooks {
+		if hooks.Hold != nil {
+			if hold := hooks.Hold(); hold.Blocks != 0 || hold.Problem.Text != "" {
 				holds = append(holds, hold)
 			}
 		}
@@ -119,9 +119,9 @@ func (l *loop) addHolds(holds mastership.Holds) mastership.Holds {
 }
 
 func (l *loop) annotate(cluster *roster.Cluster) {
-	for i := range l.Hooks {
-		if hook := l.Hooks[i].Annotate; hook != nil {
-			hook(cluster)
+	for _, hooks := range l.Hooks {
+		if hooks.Annotate != nil {
+			hooks.Annotate(cluster)
 		}
 	}
 }

@@ -63,9 +63,9 @@ func (l *loop) performNodeActions(now levels.Instant, actions []machine.Action) 
 		if release, ok := action.(machine.ReleaseRole); ok {
 			l.releaseRole(release.To)
 		}
-		for i := range l.Hooks {
-			if perform := l.Hooks[i].Perform; perform != nil {
-				perform(now, action)
+		for _, hooks := range l.Hooks {
+			if hooks.Perform != nil {
+				hooks.Perform(now, action)
 			}
 		}
 	}
@@ -73,8 +73,8 @@ func (l *loop) performNodeActions(now levels.Instant, actions []machine.Action) 
 
 func (l *loop) releaseRole(to levels.NodeID) {
 	proceed := func(objection string) { l.Role.GiveBackUnless(objection, to) }
-	for i := range l.Hooks {
-		if guard := l.Hooks[i].GuardRelease; guard != nil && guard(proceed) {
+	for _, hooks := range l.Hooks {
+		if hooks.GuardRelease != nil && hooks.GuardRelease(proceed) {
 			return
 		}
 	}
@@ -113,12 +113,12 @@ func (l *loop) startUnits(order machine.StartUnits) {
 		return
 	}
 	var guards []func(context.Context) error
-	for i := range l.Hooks {
-		if withhold := l.Hooks[i].Withhold; withhold != nil {
-			order.Withheld = withhold(order.Target)
+	for _, hooks := range l.Hooks {
+		if hooks.Withhold != nil {
+			order.Withheld = hooks.Withhold(order.Target)
 		}
-		if hook := l.Hooks[i].GuardStart; hook != nil {
-			if guard := hook(order); guard != nil {
+		if hooks.GuardStart != nil {
+			if guard := hooks.GuardStart(order); guard != nil {
 				guards = append(guards, guard)
 			}
 		}

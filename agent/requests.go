@@ -7,7 +7,6 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/core"
-	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
 )
@@ -92,7 +91,7 @@ func (a *Agent) History(_ context.Context, limit int) ([]string, error) {
 }
 
 // ConfigValue returns the value of a key of GetConfig, or levels.ErrInvalid for an unknown key. org.cssc.Agent1(5) lists
-// the keys.
+// the keys. Package dbusapi answers those that describe the bus.
 func (a *Agent) ConfigValue(key string) (any, error) {
 	c := a.loop.Config()
 	if c == nil {
@@ -103,14 +102,6 @@ func (a *Agent) ConfigValue(key string) (any, error) {
 		return string(c.Levels.Node), nil
 	case "cluster":
 		return c.Levels.Cluster, nil
-	case "channel":
-		return names.ManagerInterface, nil
-	case "event.master-ready":
-		return "MasterReady", nil
-	case "event.disqualified":
-		return "NodeDisqualified", nil
-	case "event.qualified":
-		return "NodeQualified", nil
 	case "config-hash":
 		return c.Hash, nil
 	case "services":

@@ -56,9 +56,9 @@ func (l *loop) startParts(c config.Config, vote *election.State) error {
 	l.Facts.HasLeft = l.Role.StartElection(vote, l.features.inquiring.Start)
 	l.Role.OpenFiles()
 	l.Role.UpdateFiles()
-	for i := range l.Hooks {
-		if start := l.Hooks[i].Start; start != nil {
-			start()
+	for _, hooks := range l.Hooks {
+		if hooks.Start != nil {
+			hooks.Start()
 		}
 	}
 	l.Resync.Reset(0)

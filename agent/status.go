@@ -62,9 +62,9 @@ func (l *loop) describe() *host.Report {
 	}
 	takeover.MarkExpected(report.Status, lists.FilterMap(slices.Concat(c.Checks, c.OfNode.Checks),
 		func(check config.HealthCheck) (string, bool) { return check.Name, check.PassesOnOne }))
-	for i := range l.Hooks {
-		if describe := l.Hooks[i].Describe; describe != nil {
-			describe(report)
+	for _, hooks := range l.Hooks {
+		if hooks.Describe != nil {
+			hooks.Describe(report)
 		}
 	}
 	l.Role.ExplainDelay(report.Status)

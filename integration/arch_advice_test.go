@@ -122,7 +122,7 @@ func TestAdviceProblemsAreWellFormed(t *testing.T) {
 // TestAdviceGetsItsArguments requires that each row is used, as a problem if it is one, and with as many arguments as it prints.
 func TestAdviceGetsItsArguments(t *testing.T) {
 	t.Parallel()
-	readsMarks := regexp.MustCompile(`^(advise|problem|Of|problems\.Of|advice\.Problem)$`)
+	readsMarks := regexp.MustCompile(`^(advise|problem|Of|problems\.Of|advice\.Problem|.+\.Advise)$`)
 	used := map[string]bool{}
 	for _, s := range sources(t) {
 		called := map[ast.Node]bool{}

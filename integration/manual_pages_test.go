@@ -193,6 +193,11 @@ func TestManualNamesEveryConfigurationKeyOfTheBus(t *testing.T) {
 	for _, match := range name.FindAllStringSubmatch(plain, -1) {
 		keys = append(keys, match[1])
 	}
+	_, ofBus, _ := strings.Cut(read(t, "dbusapi/manager.go"), "ofBus := ")
+	ofBus, _, _ = strings.Cut(ofBus, "}")
+	for _, match := range regexp.MustCompile(`"([a-z.-]+)":`).FindAllStringSubmatch(ofBus, -1) {
+		keys = append(keys, match[1])
+	}
 	for _, match := range name.FindAllStringSubmatch(grouped, -1) {
 		keys = append(keys, match[1]+".SEQUENCE")
 	}

@@ -89,9 +89,9 @@ func (r *Runner) Run(ctx context.Context, call Call) Result {
 		case <-r.stuck:
 			r.stuck = nil
 		case <-time.After(call.Limit):
-			return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: an earlier call is still blocked in the kernel after SIGKILL", object)}
+			return unanswered("%s: an earlier call is still blocked in the kernel after SIGKILL", object)
 		case <-ctx.Done():
-			return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: %w", object, context.Cause(ctx))}
+			return unanswered("%s: %w", object, context.Cause(ctx))
 		}
 	}
 	command, pipe, err := r.start(call)
@@ -118,13 +118,11 @@ func (r *Runner) Run(ctx context.Context, call Call) Result {
 		return result
 	case <-time.After(call.Limit):
 		r.end(command.Process.Pid, ended)
-		err := fmt.Errorf("%s timed out after %s and was killed%s", object, call.Limit, colon(said.reason()))
-
-		return Result{Outcome: Unanswered, Err: err}
+		return unanswered("%s timed out after %s and was killed%s", object, call.Limit, colon(said.reason()))
 	case <-ctx.Done():
 		r.end(command.Process.Pid, ended)
 
-		return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: %w", object, context.Cause(ctx))}
+		return unanswered("%s: %w", object, context.Cause(ctx))
 	}
 }
 
@@ -208,9 +206,9 @@ func answer(object, action string, failure error, said string) Result {
 	case failure == nil, errors.Is(failure, exec.ErrWaitDelay): // a server keeps the output open
 		return Result{}
 	case !exited:
-		return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: %w", object, failure)}
+		return unanswered("%s: %w", object, failure)
 	case !exit.Exited():
-		return Result{Outcome: Unanswered, Err: fmt.Errorf("%s: %w%s", object, exit, colon(said))}
+		return unanswered("%s: %w%s", object, exit, colon(said))
 	case action == "monitor" && exit.ExitCode() == runningPromoted: // such as redis without replicas
 		return Result{}
 	case exit.ExitCode() == degraded, exit.ExitCode() == degradedPromoted:
@@ -223,9 +221,7 @@ func answer(object, action string, failure error, said string) Result {
 	}
 	name, meaning, defined := explainStatus(exit.ExitCode())
 	if !defined {
-		err := fmt.Errorf("%s returned %d, which is not an OCF exit status%s", object, exit.ExitCode(), colon(said))
-
-		return Result{Outcome: Unanswered, Err: err}
+		return unanswered("%s returned %d, which is not an OCF exit status%s", object, exit.ExitCode(), colon(said))
 	}
 
 	return Result{
@@ -269,4 +265,8 @@ func causeOf(err error) error {
 	}
 
 	return err
+}
+
+func unanswered(format string, args ...any) Result {
+	return Result{Outcome: Unanswered, Err: fmt.Errorf(format, args...)}
 }

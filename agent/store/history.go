@@ -10,6 +10,8 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 const (
@@ -213,7 +215,7 @@ func (s *Store) HistoryDocuments(limit int) ([]string, error) {
 	}
 	s.documents.load(found, changes)
 
-	return found[:min(len(found), s.limitRuns(limit))], nil
+	return lists.Head(found, s.limitRuns(limit)), nil
 }
 
 // historyDocuments caches the documents of the history. Every user may read them, which must not cost the event loop the

@@ -8,7 +8,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/levels"
@@ -160,9 +159,9 @@ func (d *State) reportHealth() {
 	const topic = "vote"
 	switch err := d.health.failure(); {
 	case err != nil:
-		d.problems.Put(topic, problems.Of(advice.CannotVote, err))
+		d.problems.Advise(topic, advice.CannotVote, err)
 	case d.health.isSlow():
-		d.problems.Put(topic, problems.Of(advice.DiskSlow, d.VoteProblem().Text))
+		d.problems.Advise(topic, advice.DiskSlow, d.VoteProblem().Text)
 	default:
 		d.problems.Clear(topic)
 	}

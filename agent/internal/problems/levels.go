@@ -51,7 +51,7 @@ func (r *Registry) ApplyEnded(view *levels.View) {
 		}
 	}
 	if more := len(failed) - maxNamedUnits; more > 0 {
-		r.Put(memberTopic+"~", Of(advice.MoreMembersFailed, more))
+		r.Advise(memberTopic+"~", advice.MoreMembersFailed, more)
 	}
 }
 
@@ -59,7 +59,7 @@ func (r *Registry) ApplyEnded(view *levels.View) {
 func (r *Registry) ApplyCallbacks(view *levels.View) {
 	for _, last := range view.Operations[max(len(view.Operations)-1, 0):] {
 		if last.By == levels.ByFailedMember && last.Failures != "" && view.Role == levels.RoleMaster && len(view.Faults) > 0 {
-			r.Put("failover", Of(advice.FailoverUndone, last.Failures))
+			r.Advise("failover", advice.FailoverUndone, last.Failures)
 		}
 	}
 	for _, stray := range lists.Head(view.StrayPrimaries, maxNamedUnits) {
@@ -86,9 +86,9 @@ func (r *Registry) ApplyDigest(digest string, c *config.Config) {
 	case digest == "" || digest == c.Digest:
 		r.Clear(Reload)
 	case len(c.Nodes) > 1:
-		r.Put(Reload, Of(advice.ApplyNeeded))
+		r.Advise(Reload, advice.ApplyNeeded)
 	default:
-		r.Put(Reload, Of(advice.ReloadNeeded))
+		r.Advise(Reload, advice.ReloadNeeded)
 	}
 }
 
@@ -105,10 +105,10 @@ func (r *Registry) ApplyKeptEdits(paths []string) {
 	r.Clear("kept edits")
 	r.Clear("lost changes")
 	if len(edits) > 0 {
-		r.Put("kept edits", Of(advice.EditKept, shell.Quote(lists.Head(edits, maxNamedUnits)...), shell.Quote(edits[0])))
+		r.Advise("kept edits", advice.EditKept, shell.Quote(lists.Head(edits, maxNamedUnits)...), shell.Quote(edits[0]))
 	}
 	if len(lost) > 0 {
-		r.Put("lost changes", Of(advice.ChangeLost, shell.Quote(lists.Head(lost, maxNamedUnits)...), shell.Quote(lost[0])))
+		r.Advise("lost changes", advice.ChangeLost, shell.Quote(lists.Head(lost, maxNamedUnits)...), shell.Quote(lost[0]))
 	}
 }
 
@@ -147,7 +147,7 @@ func (r *Registry) ApplyStrays(found, stopping []string) {
 	case len(stopping):
 		r.Set("stray", levels.ProblemStrayUnits, levels.WithoutRole+list+"; the agent stops them")
 	default:
-		r.Put("stray", Of(advice.StrayUnits, levels.WithoutRole+list, shell.Quote(found...)))
+		r.Advise("stray", advice.StrayUnits, levels.WithoutRole+list, shell.Quote(found...))
 	}
 }
 

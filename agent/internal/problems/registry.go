@@ -26,6 +26,9 @@ func Of(format string, args ...any) levels.Problem {
 	return advice.Problem(levels.NewProblem, format, args...)
 }
 
+// Advise puts the problem that a row of package advice describes.
+func (r *Registry) Advise(topic, format string, args ...any) { r.Put(topic, Of(format, args...)) }
+
 // Set sets a problem that names no command.
 func (r *Registry) Set(topic string, kind levels.ProblemKind, text string) {
 	r.Put(topic, levels.NewProblem(kind, text))

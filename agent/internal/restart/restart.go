@@ -69,7 +69,9 @@ func (r *Restart) Deadline() levels.Instant { return min(r.endDeadline(), r.plan
 // Follow begins a planned restart, and ends the wait for the voters in time.
 func (r *Restart) Follow(now levels.Instant) {
 	r.followWait(now)
-	r.beginPlanned(now)
+	if now >= r.plannedDeadline() {
+		r.RequestGrant()
+	}
 	if now >= r.endDeadline() {
 		r.Grant()
 	}
@@ -137,10 +139,4 @@ func (r *Restart) IsPlanned() bool { return r.at != 0 || r.requested }
 
 func (r *Restart) plannedDeadline() levels.Instant {
 	return timers.If(r.at != 0 && !r.requested, r.at)
-}
-
-func (r *Restart) beginPlanned(now levels.Instant) {
-	if now >= r.plannedDeadline() {
-		r.RequestGrant()
-	}
 }

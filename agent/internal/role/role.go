@@ -263,7 +263,7 @@ func (r *Role) Describe(view *levels.View, found *problems.Registry) {
 	backoff := view.Barred
 	if backoff == nil {
 		if resets := view.FailedPromote; resets != nil && resets.IsRecent && resets.LastUntil != 0 && view.Role != levels.RoleMaster {
-			found.Put("promote", problems.Of(advice.LastResort, resets.Reason, resets.Failures, r.backoffEnd.Format(resets.LastUntil, r.Clock())))
+			found.Advise("promote", advice.LastResort, resets.Reason, resets.Failures, r.backoffEnd.Format(resets.LastUntil, r.Clock()))
 		}
 
 		return
@@ -273,5 +273,5 @@ func (r *Role) Describe(view *levels.View, found *problems.Registry) {
 		times = fmt.Sprintf("%d times in a row", backoff.Failures)
 	}
 	cause := clusterview.BriefReason(backoff.Reason, backoff.Step)
-	found.Put("promote", problems.Of(advice.PromoteFailed, backoff.Role, times, cause, r.backoffText(backoff)))
+	found.Advise("promote", advice.PromoteFailed, backoff.Role, times, cause, r.backoffText(backoff))
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
-	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/timers"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/shell"
@@ -141,7 +140,7 @@ func (f *feature) finish(action alert.Action, event alert.Event, err error) {
 		return
 	}
 	f.Journal.Log(journal.AlertFailed, "alert", action.Name, "event", event, "error", err.Error())
-	f.Problems.Put(alertTopic+action.Name, problems.Of(advice.AlertFailed, action.Name, err, shell.Quote(action.Service())))
+	f.Problems.Advise(alertTopic+action.Name, advice.AlertFailed, action.Name, err, shell.Quote(action.Service()))
 }
 
 // save passes a changed state to a task. At most one task writes and one waits, however slow the disk is.

@@ -76,7 +76,7 @@ func (f *Feature) checkServices(ctx context.Context, group configchange.Group) (
 func (f *Feature) checkNeeds(ctx context.Context, now, next *config.Config) error {
 	services := next.NodeServices()
 	changed := configchange.ChangedServices(now, next)
-	stopped := lists.Without(services, func(s config.Service) bool { return !s.Stopped })
+	stopped := lists.Filter(services, func(s config.Service) bool { return s.Stopped })
 	if len(changed) == 0 || len(stopped) == 0 {
 		return nil
 	}

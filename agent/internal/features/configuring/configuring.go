@@ -12,7 +12,6 @@ import (
 	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/peer"
-	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
 	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/voting"
@@ -126,7 +125,7 @@ func (f *Feature) Load(vote *election.State, installed store.AppliedState, canRe
 			return config.Config{}, false, rejection
 		}
 		f.activation.succeed(before, before)
-		f.Problems.Put("config", problems.Of(advice.ConfigRejected, rejection))
+		f.Problems.Advise("config", advice.ConfigRejected, rejection)
 
 		return before, false, nil
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/host"
-	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/lists"
@@ -105,7 +104,7 @@ func (f *Feature) holdMoved() (hold mastership.Hold) {
 
 func (f *Feature) describeMoved(report *host.Report) {
 	if thing := f.movedHere(); thing != "" {
-		report.Found.Put("moved by an edit", problems.Of(advice.EditMoves, thing))
+		report.Found.Advise("moved by an edit", advice.EditMoves, thing)
 	}
 }
 

@@ -34,14 +34,14 @@ func (p *filePart) failure() string {
 func (p *filePart) report(found *problems.Registry) {
 	switch {
 	case p.err != nil && p.isRemoved():
-		found.Put(topicInstall, problems.Of(advice.Removed, p.Register.Stored().Configuration.Generation))
+		found.Advise(topicInstall, advice.Removed, p.Register.Stored().Configuration.Generation)
 	case p.err != nil:
-		found.Put(topicInstall, problems.Of(advice.InstallFailed, p.failure()))
+		found.Advise(topicInstall, advice.InstallFailed, p.failure())
 	case p.isRunning || p.isOutstanding() || p.Config().ClusterOfOne() || p.generation() == 0 || p.installed.Digest == "":
 	case p.installed.Digest != p.loadedDigest() && p.loadedGeneration() != 0:
-		found.Put(topicInstall, problems.Of(advice.OldTextLoaded, p.loadedGeneration(), p.installed.Generation))
+		found.Advise(topicInstall, advice.OldTextLoaded, p.loadedGeneration(), p.installed.Generation)
 	case p.installed.Digest != p.loadedDigest():
-		found.Put(topicInstall, problems.Of(advice.EditLoaded, p.installed.Generation))
+		found.Advise(topicInstall, advice.EditLoaded, p.installed.Generation)
 	}
 }
 
@@ -68,6 +68,6 @@ func (p *filePart) reportUnknownVoters(found *problems.Registry) {
 		return voter.Node, voter.Node != "" && !c.ClusterOfOne() && !slices.ContainsFunc(c.NodesAndWitness(), isVoter)
 	})
 	if len(unknown) > 0 && !p.isOutstanding() {
-		found.Put("unknown voters", problems.Of(advice.UnknownVoters, problems.Names(unknown)))
+		found.Advise("unknown voters", advice.UnknownVoters, problems.Names(unknown))
 	}
 }

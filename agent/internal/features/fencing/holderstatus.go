@@ -43,7 +43,7 @@ func (p *holderPart) report(found *problems.Registry) {
 		if p.isHeldTooLong() {
 			effect = fmt.Sprintf("%s is elected, and starts nothing", s.Self.Node)
 		}
-		found.Put(topicHolder, problems.Of(advice.HolderUnrecorded, effect, p.unrecordedReason()))
+		found.Advise(topicHolder, advice.HolderUnrecorded, effect, p.unrecordedReason())
 	}
 }
 

@@ -225,10 +225,10 @@ func (p *fencePart) report() {
 
 func (p *fencePart) reportDevice(device levels.FenceDevice) {
 	if device.State == levels.FenceFailed {
-		p.Problems.Put(fenceDeviceTopic+device.Name, problems.Of(advice.FenceDeviceFailed, device.Name, device.Agent, device.Error))
+		p.Problems.Advise(fenceDeviceTopic+device.Name, advice.FenceDeviceFailed, device.Name, device.Agent, device.Error)
 	}
 	if device.State == levels.FenceMiswired {
-		p.Problems.Put(fenceDeviceTopic+device.Name, problems.Of(advice.FenceMiswired, device.Name, device.Agent, device.Error, device.Node))
+		p.Problems.Advise(fenceDeviceTopic+device.Name, advice.FenceMiswired, device.Name, device.Agent, device.Error, device.Node)
 	}
 }
 

@@ -174,7 +174,7 @@ func (p *formerPart) hold() mastership.Hold {
 func (p *formerPart) describe(report *host.Report) {
 	report.TakenOverBy = p.heir()
 	if p.heir() != "" {
-		report.Found.Put("former node", problems.Of(advice.FormerNodeLeads, p.heir()))
+		report.Found.Advise("former node", advice.FormerNodeLeads, p.heir())
 	}
 }
 

@@ -50,7 +50,7 @@ func (f *Feature) followRotation(now levels.Instant) {
 	} else if r.failure != nil {
 		reason = "the last attempt has failed: " + problems.Text(r.failure)
 	}
-	f.Problems.Put(topicRotation, problems.Of(advice.RotationOwed, problems.Names(state.OwedRotation.Nodes), reason))
+	f.Problems.Advise(topicRotation, advice.RotationOwed, problems.Names(state.OwedRotation.Nodes), reason)
 	r.isDue = len(away) == 0 && state.MayRotate() && f.Election.HasLease() && !f.recording.isRunning
 	if now >= r.deadline(r.isDue) {
 		f.startRotation(state.Keys)

@@ -102,7 +102,7 @@ func (s *shutdownPart) applyLogind(found systemState) {
 		"logind gave no delay inhibitor, a plain reboot would not wait for the sequences: "+problems.Text(found.inhibit))
 	s.Problems.Clear("delayers")
 	if len(found.delayers) > 0 && s.Group == "" {
-		s.Problems.Put("delayers", problems.Of(advice.ShutdownDelayed, strings.Join(found.delayers, ", "), cmp.Or(s.mode, levels.ModeReboot)))
+		s.Problems.Advise("delayers", advice.ShutdownDelayed, strings.Join(found.delayers, ", "), cmp.Or(s.mode, levels.ModeReboot))
 	}
 	s.window = found.window
 	s.Problems.Clear("window")

@@ -146,7 +146,7 @@ func (r *recoveryPart) describe(report *host.Report) {
 	}
 	limits := r.Config().Levels.Recovery
 	end := r.dampingEnd.Format(until, r.Clock())
-	report.Found.Put("damping", problems.Of(advice.MoveDamped, target, end, limits.MoveLimit, limits.MoveWindow))
+	report.Found.Advise("damping", advice.MoveDamped, target, end, limits.MoveLimit, limits.MoveWindow)
 }
 
 // describeFailedPeer says why the role does not move to a node that looks fitter.

@@ -303,7 +303,7 @@ func (p *inSyncPart) describeStall(report *host.Report) {
 	case !p.isWaiting() || p.pendingSince == 0:
 		return
 	case errors.Is(p.delay, election.ErrPending) && p.Clock().Sub(p.pendingSince) >= register.Timeout:
-		report.Found.Put("in-sync sets", problems.Of(advice.SetStalled))
+		report.Found.Advise("in-sync sets", advice.SetStalled)
 		text += ", because no majority saves the in-sync sets"
 	case awaitsSuccessor:
 		text += " for up to a minute, because the other node is unreachable and may still take over"

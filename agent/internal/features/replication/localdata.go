@@ -416,6 +416,6 @@ func (p *localDataPart) describe(report *host.Report) {
 		report.Found.Put("local data "+problem.Unit, problem)
 	}
 	if p.blind != nil && p.blindSince == 0 {
-		report.Found.Put("local data", problems.Of(advice.DataUnseen, p.blind))
+		report.Found.Advise("local data", advice.DataUnseen, p.blind)
 	}
 }

@@ -28,13 +28,13 @@ func (f *Feature) hasNoValue() bool { return f.Election.Machine.Value().Serial =
 func (f *Feature) describeRestore(report *host.Report) {
 	switch found := f.Election.Machine.Restore(); {
 	case found.HasLed:
-		report.Found.Put("restored", problems.Of(advice.RestoredMaster, f.Self(), found.By))
+		report.Found.Advise("restored", advice.RestoredMaster, f.Self(), found.By)
 	case found.HasYielded:
-		report.Found.Put("restored", problems.Of(advice.RestoredRival, f.Self(), found.By))
+		report.Found.Advise("restored", advice.RestoredRival, f.Self(), found.By)
 	case found.WasLastInSync && f.hasNoValue():
-		report.Found.Put("restored", problems.Of(advice.RestoredLastInSync, f.Self()))
+		report.Found.Advise("restored", advice.RestoredLastInSync, f.Self())
 	case found.By != "" && f.hasNoValue():
-		report.Found.Put("restored", problems.Of(advice.RestoredNode, f.Self()))
+		report.Found.Advise("restored", advice.RestoredNode, f.Self())
 	}
 	for i := range report.Nodes {
 		if node := &report.Nodes[i]; !node.Self && node.Alive && node.ReportedProblem().Kind == levels.ProblemStateDamaged {

@@ -160,7 +160,7 @@ func makeLink(path, target string) error {
 
 // removeFile removes a file, and its directory if it is then empty.
 func removeFile(path string) error {
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := removeIfPresent(path); err != nil {
 		return fmt.Errorf("remove link: %w", err)
 	}
 	_ = os.Remove(filepath.Dir(path)) // fails if the directory is not empty

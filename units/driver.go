@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -248,7 +247,7 @@ func argument[T any](signal *dbus.Signal, index int) (T, bool) {
 // Lost returns the expected targets that are neither active nor activating, in the given order.
 // Momentary targets are skipped.
 func (d *Driver) Lost(ctx context.Context, expected []levels.Target) ([]levels.Target, error) {
-	expected = slices.DeleteFunc(slices.Clone(expected), levels.Target.Momentary)
+	expected = lists.Without(expected, levels.Target.Momentary)
 	if len(expected) == 0 {
 		return nil, nil
 	}

@@ -1,7 +1,6 @@
 package units
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -25,7 +24,7 @@ func (r RoleFiles) SetEnvironment(environment []string) error {
 	if err == nil {
 		return nil
 	}
-	if removeErr := os.Remove(path); removeErr != nil && !errors.Is(removeErr, os.ErrNotExist) {
+	if removeIfPresent(path) != nil {
 		return fmt.Errorf("write %s: %w; units read outdated values from it", path, err)
 	}
 

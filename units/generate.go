@@ -75,10 +75,7 @@ func newOrderBuilder(ranges LevelRanges, installed *Installed) *orderBuilder {
 	w.existingCycle = g.cycle()
 	wantedEdges := w.wantedEdges()
 	w.droppedEdges = g.addAcyclic(wantedEdges)
-	dropped := map[edge]bool{}
-	for _, d := range w.droppedEdges {
-		dropped[d.edge] = true
-	}
+	dropped := lists.Set(w.droppedEdges, func(d droppedEdge) edge { return d.edge })
 	for _, e := range wantedEdges {
 		if dropped[e] {
 			continue
@@ -138,7 +135,7 @@ func (o *orderBuilder) higherLevelEdges(r targetSpec, unit string, below map[str
 func (o *orderBuilder) render(r targetSpec) string {
 	unit := o.installed.targetUnit(r.target)
 	var text strings.Builder
-	text.WriteString("# Made by cssc-generator from " + names.ConfigFile + " and the units that are installed.\n")
+	text.WriteString(madeFromConfig + " and the units that are installed.\n")
 	for _, d := range o.droppedEdges {
 		if d.earlier == unit {
 			fmt.Fprintf(&text, "# WARNING: Before=%s is left out, it would close the cycle %s\n", d.later, d.text())
@@ -266,3 +263,6 @@ func (i *Installed) masterUnits(specs []targetSpec) (targets, members []string) 
 }
 
 func describeTarget(target levels.Target) string { return target.Group + ":" + target.Level.String() }
+
+// madeFromConfig begins the comment of a generated file that follows from the configuration.
+const madeFromConfig = "# Made by cssc-generator from " + names.ConfigFile

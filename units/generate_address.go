@@ -81,7 +81,7 @@ func primaries(all []Address) string {
 // GenerateAddresses renders the settings of the units of the addresses, and what makes them members of
 // their targets. The keys are paths as in [Generated].
 func GenerateAddresses(addresses []Address) map[string]string {
-	const head = "# Made by cssc-generator from " + names.ConfigFile + ".\n"
+	const head = madeFromConfig + ".\n"
 	out := map[string]string{}
 	wanted := map[string]string{}
 	byUnit := map[string][]Address{}
@@ -121,7 +121,7 @@ func GenerateAddressSettings(arpRate int) map[string]string {
 	}
 
 	const path = ".service.d/50-cssc-settings.conf"
-	const head = "# Made by cssc-generator from " + names.ConfigFile + ".\n[Service]\n"
+	const head = madeFromConfig + ".\n[Service]\n"
 	text := head + fmt.Sprintf("Environment=%s=%d\n", addressunit.RateVariable, arpRate)
 
 	return map[string]string{names.AddressPrefix + path: text, names.SharedPrefix + path: text}

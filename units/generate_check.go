@@ -11,7 +11,7 @@ func GenerateWaits(checks map[string][]string) map[string]string {
 	out := map[string]string{}
 	for service, listed := range checks {
 		path := service + ".d/" + checkDropIn
-		out[path] = "# Made by cssc-generator from " + names.ConfigFile + ": the start ends when the service answers.\n[Service]\n"
+		out[path] = madeFromConfig + ": the start ends when the service answers.\n[Service]\n"
 		for _, name := range listed {
 			// With "+" the command runs as root and outside the sandbox of the service, as the checker does.
 			out[path] += "ExecStartPost=+" + names.ProgramDir + "/" + names.CheckProgram + " wait " + name + "\n"

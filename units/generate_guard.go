@@ -30,7 +30,7 @@ func GenerateGuard(ranges LevelRanges, installed *Installed, lease time.Duration
 	targets, members := installed.masterUnits(ranges.targetSpecs())
 	unit := names.UnitOf(installed.group, names.GuardUnit)
 	var guard strings.Builder
-	guard.WriteString("# Made by cssc-generator from " + names.ConfigFile + ": watchdog for the lease, and order at shutdown.\n[Unit]\n")
+	guard.WriteString(madeFromConfig + ": watchdog for the lease, and order at shutdown.\n[Unit]\n")
 	guard.WriteString("Wants=" + orderTarget(unit) + "\n")
 	fmt.Fprintf(&guard, "[Service]\nWatchdogSec=%dms\nTimeoutAbortSec=%dms\n",
 		max(lease/watchdogParts, shortestWatchdog).Milliseconds(), max(lease/abortParts, shortestAbort).Milliseconds())
@@ -38,7 +38,7 @@ func GenerateGuard(ranges LevelRanges, installed *Installed, lease time.Duration
 	return map[string]string{
 		orderTarget(unit):          renderOrderTarget(unit, append(installed.loaded(targets), lists.Filter(members, mayKill)...)),
 		unit + ".d/" + guardDropIn: guard.String(),
-		names.AgentUnit + ".d/" + guardAgentDropIn: "# Made by cssc-generator from " + names.ConfigFile +
+		names.AgentUnit + ".d/" + guardAgentDropIn: madeFromConfig +
 			": this node may become master of a larger cluster.\n[Unit]\nWants=" + unit + "\nAfter=" + unit + "\n",
 	}
 }

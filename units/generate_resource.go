@@ -28,7 +28,7 @@ type Resource struct {
 // GenerateResources renders what makes the units of the resources members of their targets. Each resource needs the one
 // before it at the same target. The keys are paths as in [Generated].
 func GenerateResources(resources []Resource) map[string]string {
-	const head = "# Made by cssc-generator from " + names.ConfigFile + ".\n[Unit]\n"
+	const head = madeFromConfig + ".\n[Unit]\n"
 	out := map[string]string{}
 	wanted := map[string]string{}
 	last := map[string]string{}
@@ -57,5 +57,5 @@ func isResource(unit string) bool { return strings.HasPrefix(unit, names.Resourc
 
 // isGeneratedMember reports whether cssc-generator itself has made the unit a member of a target.
 func isGeneratedMember(unit string) bool {
-	return addressunit.Is(unit) || strings.HasPrefix(unit, names.ResourcePrefix) || strings.HasPrefix(unit, names.MonitorPrefix)
+	return addressunit.Is(unit) || isResource(unit) || strings.HasPrefix(unit, names.MonitorPrefix)
 }

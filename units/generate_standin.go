@@ -9,7 +9,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
-const standInHeader = "# Made by cssc-generator from " + names.ConfigFile + ": a stand-in replaces keepalived, see cssc-check(8).\n"
+const standInHeader = madeFromConfig + ": a stand-in replaces keepalived, see cssc-check(8).\n"
 
 // standInUnit takes precedence over the installed file of that name, which makes way for keepalived.
 // Its argument is the list of keepalived's units.

@@ -76,7 +76,7 @@ func (l Listed) Generate(root string) (files map[string]string, masks []string) 
 	}
 	t := l.open(root, searchPath())
 	for target, units := range t.listed {
-		files[target+".d/"+serviceDropIn] = "# Made by cssc-generator from " + names.ConfigFile + ".\n[Unit]\nWants=" +
+		files[target+".d/"+serviceDropIn] = madeFromConfig + ".\n[Unit]\nWants=" +
 			strings.Join(units, "\nWants=") + "\n"
 	}
 	for member, ways := range t.findStarters().found {

@@ -96,7 +96,7 @@ func (s *session) addFormerStates(ctx context.Context, found map[string]*state, 
 		return err
 	}
 
-	return s.addMemberStates(ctx, found, former[:min(len(former), max(maxMasterMembers-len(found), 0))])
+	return s.addMemberStates(ctx, found, lists.Head(former, max(maxMasterMembers-len(found), 0)))
 }
 
 // withoutMovedMembers drops the former members that now run on all nodes or for another group, and what belongs to them.

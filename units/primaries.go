@@ -25,7 +25,7 @@ func (r RoleFiles) SetPrimaries(units []string) (err error) {
 		return nil
 	}
 	if path := filepath.Join(r.dir(), primariesFile); len(units) == 0 {
-		err = setEmptyFile(path, false)
+		err = removeIfPresent(path)
 	} else {
 		err = atomicfile.Write(path, []byte(strings.Join(units, "\n")+"\n"), atomicfile.Options{Mode: 0o644})
 	}

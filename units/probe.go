@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -44,7 +43,7 @@ func (d *Driver) Probe(ctx context.Context, name string, evict bool) (mayRun boo
 		unit = names.EvictPrefix + name + ".service"
 	}
 	path := filepath.Join(names.RunDir, "resources", name+".probe")
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := removeIfPresent(path); err != nil {
 		return false, "", err
 	}
 	if err := s.runOnce(ctx, unit); err != nil {

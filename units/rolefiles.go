@@ -76,6 +76,11 @@ func setEmptyFile(path string, exists bool) error {
 	if exists {
 		return os.WriteFile(path, nil, 0o644) //nolint:gosec // it has no content
 	}
+
+	return removeIfPresent(path)
+}
+
+func removeIfPresent(path string) error {
 	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

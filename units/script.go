@@ -10,7 +10,7 @@ func cleanRunTime(s *state, properties propertyValues) time.Duration {
 	exit := stamp(properties, "ExecMainExitTimestampMonotonic")
 	kind := value[string](properties, "Type")
 	if kind != "simple" && kind != "exec" || value[string](properties, "Result") != "success" ||
-		value[int32](properties, "ExecMainCode") != codeExited || value[int32](properties, "ExecMainStatus") != 0 || exit < s.inactiveExit {
+		!hasExitedCleanly(properties) || exit < s.inactiveExit {
 		return 0
 	}
 
@@ -36,4 +36,9 @@ func (s *session) hasDefaultType(ctx context.Context, name string) bool {
 	stated, err := s.statedKeys(ctx, name)
 
 	return err == nil && !stated["Type"]
+}
+
+// hasExitedCleanly reports whether the main process of a service has exited with status 0.
+func hasExitedCleanly(properties propertyValues) bool {
+	return value[int32](properties, "ExecMainCode") == codeExited && value[int32](properties, "ExecMainStatus") == 0
 }

@@ -321,8 +321,7 @@ func (s *session) hasFinished(ctx context.Context, unit string) bool {
 		"Service.ExecMainCode", "Service.ExecMainStatus", "Service.ExecMainExitTimestampMonotonic")
 	runTime := stamp(found, "ExecMainExitTimestampMonotonic").since(stamp(found, "ActiveEnterTimestampMonotonic"))
 
-	return value[string](found, "SubState") == "exited" && runTime >= listening.SteadyTime &&
-		value[int32](found, "ExecMainCode") == codeExited && value[int32](found, "ExecMainStatus") == 0
+	return value[string](found, "SubState") == "exited" && runTime >= listening.SteadyTime && hasExitedCleanly(found)
 }
 
 // withoutProcesses returns those of the units that have none, each with a time before that look.

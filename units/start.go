@@ -296,10 +296,7 @@ func (w *starting) finishRefused(ctx context.Context, s *session, unit string, r
 // exist already.
 func inStartOrder(parts []*part, states map[string]*state) []string {
 	var sorted []string
-	open := map[string]bool{}
-	for _, p := range parts {
-		open[p.unit] = true
-	}
+	open := lists.Set(parts, func(p *part) string { return p.unit })
 	var add func(unit string)
 	add = func(unit string) {
 		if !open[unit] {
@@ -333,7 +330,7 @@ func (w *starting) requestMissing(ctx context.Context, s *session, target *state
 	if err != nil {
 		return err
 	}
-	missing := slices.DeleteFunc(slices.Clone(open), func(unit string) bool {
+	missing := lists.Without(open, func(unit string) bool {
 		st := states[unit]
 
 		return unit == w.target || st.job != 0 || st.active() || st.startedSince(w.since)

@@ -304,7 +304,7 @@ func parseState(properties propertyValues) *state {
 
 // members returns the units that a target wants, without the targets and services of cssc.
 func (s *state) members() []string {
-	return slices.DeleteFunc(slices.Clone(s.wants), isOwnUnit)
+	return lists.Without(s.wants, isOwnUnit)
 }
 
 // propertyValues has the properties that systemd has sent, by their names.

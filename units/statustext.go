@@ -62,7 +62,7 @@ func (d *Driver) StatusTexts(ctx context.Context, services []string) (map[string
 	if err != nil {
 		return nil, err
 	}
-	services = slices.DeleteFunc(slices.Clone(services), serviceunit.StartsJobs)
+	services = lists.Without(services, serviceunit.StartsJobs)
 	if slices.ContainsFunc(services, addressunit.Is) {
 		isHeld := func(unit string) bool { return addressunit.Is(unit) && !hasOwnProcess(unit) }
 		services = append(slices.DeleteFunc(services, isHeld), addressunit.Holder)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
@@ -28,7 +29,7 @@ func (d *Driver) Active(ctx context.Context, units []string) (_ map[string]bool,
 		return nil, err
 	}
 	units = slices.Concat(units, allUnits(subunits))
-	triggers := slices.DeleteFunc(slices.Clone(units), isSlice) // it stands for its units
+	triggers := lists.Without(units, isSlice) // it stands for its units
 	triggered, err := s.triggeredUnits(ctx, triggers, d.memberCache.contains)
 	if err != nil {
 		return nil, err

@@ -116,7 +116,7 @@ func (s *session) isTask(ctx context.Context, unit string, st *state) bool {
 // attributeToMembers replaces the ended subunits by their members. The end of the member itself comes first, then a failure.
 func (s *session) attributeToMembers(ctx context.Context, ended []levels.Member, subunits subunitMap) ([]levels.Member, error) {
 	all := allUnits(subunits)
-	out := slices.DeleteFunc(slices.Clone(ended), func(m levels.Member) bool { return slices.Contains(all, m.Unit) })
+	out := lists.Without(ended, func(m levels.Member) bool { return slices.Contains(all, m.Unit) })
 	for _, member := range sortedUnits(subunits) {
 		causes := lists.Filter(ended, func(m levels.Member) bool { return slices.Contains(subunits[member], m.Unit) })
 		if len(causes) == 0 || slices.ContainsFunc(out, isMemberNamed(member)) {

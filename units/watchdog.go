@@ -11,7 +11,7 @@ const GuardDeviceDropIn = names.GuardUnit + ".d/50-cssc-watchdog.conf"
 
 // GenerateGuardDevice renders the drop-in that lets the guard open a hardware watchdog, and no other device.
 func GenerateGuardDevice() string {
-	return "# Made by cssc-generator from " + names.ConfigFile + `: access to the hardware watchdog.
+	return madeFromConfig + `: access to the hardware watchdog.
 [Unit]
 # systemd resolves char-watchdog when the guard starts, which may be before the driver is loaded.
 Wants=modprobe@watchdog.service

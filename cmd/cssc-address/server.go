@@ -16,6 +16,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/wire/addressunit"
 )
 
@@ -127,15 +128,8 @@ func (s *server) passOn(instance string, client io.WriteCloser) bool {
 	s.mu.Lock()
 	t := s.tasks[instance]
 	s.mu.Unlock()
-	if t == nil {
-		return false
-	}
-	select {
-	case t.reloads <- client:
-		return true
-	case <-t.done:
-		return false
-	}
+
+	return t != nil && async.Send(t.done, t.reloads, client)
 }
 
 // begin replaces the task of a unit. client waits for the answer, or is nil.

@@ -153,7 +153,7 @@ func keyViews(report serfcmm.KeyReport) []levels.KeyView {
 	var keys, primaries []string
 	for _, holder := range report.Nodes {
 		keys = append(keys, holder.Keys...)
-		primaries = append(primaries, holder.Keys[:min(len(holder.Keys), 1)]...)
+		primaries = append(primaries, lists.Head(holder.Keys, 1)...)
 	}
 
 	return lists.Map(lists.AppendNew(lists.Union(primaries), lists.Union(keys)...), func(key string) levels.KeyView {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/lease"
 	"github.com/cssc-ha/cssc/agent/sdnotify"
+	"github.com/cssc-ha/cssc/internal/base/async"
 	"github.com/cssc-ha/cssc/internal/linux/watchdog"
 	"github.com/cssc-ha/cssc/units"
 )
@@ -136,9 +137,7 @@ func (f *feeder) handle(ctx context.Context, request watchdog.Request) (report w
 		report.State = f.keeper.State()
 		handled <- err
 	}
-	select {
-	case f.calls <- call:
-	case <-ctx.Done():
+	if !async.Send(ctx.Done(), f.calls, call) {
 		return report
 	}
 	if err := cmp.Or(conflict, <-handled); err != nil {

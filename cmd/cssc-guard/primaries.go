@@ -47,7 +47,7 @@ func (w *systemHost) members() memberList {
 	}
 	hasDemoted := func(m units.MasterMember) bool { return m.Primary != "" && !slices.Contains(w.primaries, m.Primary) }
 	if slices.ContainsFunc(list.members, hasDemoted) {
-		list.members = slices.DeleteFunc(slices.Clone(list.members), hasDemoted)
+		list.members = lists.Without(list.members, hasDemoted)
 	}
 
 	return list

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/internal/base/advice"
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 )
 
@@ -40,7 +41,7 @@ func Restorable(methods []Method, steps []levels.FenceStep) (restorable []Method
 	maySleep := slices.ContainsFunc(steps, func(step levels.FenceStep) bool { return step.Effect == levels.FenceOffOrSuspended })
 	isStarted := false
 	for _, method := range methods {
-		method.Devices = slices.DeleteFunc(slices.Clone(method.Devices), func(device config.Fence) bool {
+		method.Devices = lists.Without(method.Devices, func(device config.Fence) bool {
 			at := slices.IndexFunc(steps, func(step levels.FenceStep) bool { return step.Device == device.Name() && step.Agent == device.Agent })
 			isHardware := isAmong(device.Agent, hardwareAgents)
 			hasStopped := at >= 0 && steps[at].Effect == levels.FenceSwitchedOff

@@ -90,9 +90,7 @@ func (d descriptor) attribute(name string) string {
 }
 
 func (descriptor) parameter(module, name string) string {
-	text, _ := os.ReadFile(filepath.Join("/sys/module", module, "parameters", name))
-
-	return strings.TrimSpace(string(text))
+	return readLine(filepath.Join("/sys/module", module, "parameters", name))
 }
 
 // Attribute returns a value that sysfs has for a watchdog, such as "identity", or "". It does not open the device.
@@ -106,9 +104,7 @@ func Attribute(path, name string) string {
 }
 
 func attribute(device *unix.Stat_t, name string) string {
-	text, _ := os.ReadFile(fmt.Sprintf("/sys/dev/char/%d:%d/%s", unix.Major(device.Rdev), unix.Minor(device.Rdev), name))
-
-	return strings.TrimSpace(string(text))
+	return readLine(fmt.Sprintf("/sys/dev/char/%d:%d/%s", unix.Major(device.Rdev), unix.Minor(device.Rdev), name))
 }
 
 // modernName resolves the links to a device, and the legacy name.

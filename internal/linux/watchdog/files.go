@@ -27,9 +27,7 @@ type Node struct {
 
 // BootID returns the kernel's ID of this boot. A soft reboot keeps it, as it keeps the watchdog running.
 func BootID() string {
-	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // without it no reset is counted
-
-	return strings.TrimSpace(string(id))
+	return readLine("/proc/sys/kernel/random/boot_id") // without it no reset is counted
 }
 
 // LoadState returns the state that a guard has saved in this boot, or zero.
@@ -64,11 +62,7 @@ func (n Node) Mark(isArmed bool) error {
 	}
 }
 
-func (n Node) armedIn() string {
-	text, _ := os.ReadFile(filepath.Join(n.StateDir, markFile))
-
-	return strings.TrimSpace(string(text))
-}
+func (n Node) armedIn() string { return readLine(filepath.Join(n.StateDir, markFile)) }
 
 // CountBoot counts this boot once, and returns the budget even if it cannot be saved. isNew reports that this call has changed it.
 func (n Node) CountBoot(now levels.Instant) (budget Budget, isNew bool, err error) {
@@ -104,4 +98,11 @@ func load[T any](path string) T {
 
 func replace(path string, line []byte) error {
 	return atomicfile.Write(path, append(line, '\n'), atomicfile.Options{Mode: 0o600, Durability: atomicfile.Durable})
+}
+
+// readLine returns the text of a file with one line, or "" if it cannot be read.
+func readLine(path string) string {
+	text, _ := os.ReadFile(path)
+
+	return strings.TrimSpace(string(text))
 }

@@ -141,10 +141,11 @@ func TestTrialFastRestartOfADatabaseMovesNothing(t *testing.T) {
 	s.RequireSameMaster(before)
 }
 
+// TestTrialRestartOfASlowProxyTellsOfTheMove needs a start that outlasts the 5 s which a restart gets beside a service of the master.
 func TestTrialRestartOfASlowProxyTellsOfTheMove(t *testing.T) {
 	s := newSite(t)
 	for _, node := range s.Without(s.witness) {
-		node.WriteFile(t, "/etc/systemd/system/slow.service", "[Service]\nExecStart=sh -c 'sleep 6; exec nginx -g \"daemon off;\"'\n")
+		node.WriteFile(t, "/etc/systemd/system/slow.service", "[Service]\nExecStart=sh -c 'sleep 12; exec nginx -g \"daemon off;\"'\n")
 	}
 	s.runOnBoth("systemctl daemon-reload")
 	s.run(s.n1, addSiteAddress, "cssc service add slow --role all --check http://localhost/ --yes")

@@ -31,11 +31,13 @@ func clusterProblems(status *levels.Status) []levels.Problem {
 		replicationProblems(status), failoverProblems(status))
 }
 
-// lacksMaster is Headless, and includes a node that joins, initializes or shuts down, once the election gives a reason. A node that has no
-// record yet reports its missing vote instead.
+// lacksMaster is Headless, and includes a node that still joins or initializes after its boot, once the election gives a reason. A node
+// that has no record yet reports its missing vote instead. One that shuts down is included beside a silent node only, because a shutdown
+// of all nodes rightly ends without a master.
 func lacksMaster(status *levels.Status) bool {
-	isOnItsWay := slices.Contains([]levels.NodeState{levels.StateJoining, levels.StateInitializing, levels.StateShuttingDown}, status.State)
-	isWaiting := isOnItsWay && status.Master == "" && status.Why != ""
+	isStarting := status.State == levels.StateJoining || status.State == levels.StateInitializing
+	isDeserted := status.State == levels.StateShuttingDown && slices.ContainsFunc(Agents(status), IsSilent)
+	isWaiting := (isStarting || isDeserted) && status.Master == "" && status.Why != ""
 
 	return status.Headless || isWaiting && !isInTransition(status)
 }

@@ -89,3 +89,17 @@ func impairMaster(s *levels.Status) {
 	s.OutageCause = s.OwnOutage()
 	s.Outage, s.OutageCause.Node = string(s.Master)+": "+s.OutageCause.Text, s.Master
 }
+
+func TestOnlyAnUnplannedLackOfAMasterIsAProblemInAShutdown(t *testing.T) {
+	t.Parallel()
+	for peer, isProblem := range map[levels.ProblemKind]bool{levels.ProblemNodeSilent: true, levels.ProblemNodeLeft: false} {
+		status := &levels.Status{Why: "this node is no candidate", Nodes: []levels.NodeView{
+			{Node: "n1", Self: true, Alive: true},
+			{Node: "n2", Problem: levels.NewProblem(peer, "it is away")},
+		}}
+		status.State = levels.StateShuttingDown
+		if got := lacksMaster(status); got != isProblem {
+			t.Errorf("beside %v: got %v, want %v", peer, got, isProblem)
+		}
+	}
+}

@@ -84,7 +84,7 @@ Each call has flag 8, and the node's present role and term. While promote runs, 
 
 The component's calls of the running sequence wait for the catch-up. If the program has restarted during a change of role, its calls of that promote have flag 8 too. A sequence that begins cancels an open catch-up call with _SequenceCanceled_. A process that only reconnects after a restart of the bus gets no completed call again.
 
-A failed catch-up call makes the component unhealthy, so a master fails over. The agent repeats the call at growing intervals, and with the node's next role. With the option, it does the same if init or promote has continued after a failed call, unless the component is optional.
+A failed catch-up call makes the component unhealthy, so a master fails over. The agent repeats the call at growing intervals, and with the node's next role. It does the same if init or promote has continued after a failed call, unless the component is optional; after a skip, that needs the option.
 
 Except for a demote that is owed, demote, shut, qualify and notifications are never replayed, and the option has no effect on them. So set it on all registrations. Register demote and shut first, so that the agent can always demote the program; then init, then the others.
 

@@ -137,10 +137,10 @@ func (t *tracker) missPromote() {
 	}
 }
 
-// retryFailed lets a program catch up a call that has failed, if it has asked for that and is still known.
+// retryFailed lets a program catch up a call that has failed, if it is still known.
 func (t *tracker) retryFailed(r *levels.Registration, reason string) {
 	isKnown := t.byKey[keyOf(r)] != 0 || t.absent(keyOf(r)) != nil
-	if r.CatchUp && isKnown && isTracked(r) && !t.config.isOptionalCallback(r) {
+	if isKnown && isTracked(r) && !t.config.isOptionalCallback(r) {
 		t.forgetMissed(keyOf(r))
 		failure := fmt.Sprintf("its call failed at %v: %s", r.Position, reason)
 		t.CatchUps = append(t.CatchUps, catchUp{Registration: *r, Failure: failure, RetryAt: t.now.Add(firstRetryDelay)})

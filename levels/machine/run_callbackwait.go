@@ -96,10 +96,13 @@ func (m *Machine) noteUncalled() {
 }
 
 // missFailed lets a program catch up a failed call that init or promote has passed. Until then, the program does not have the node's role.
+// After an operator's skip, only a program that has asked for catch-up calls gets one.
 func (m *Machine) missFailed() {
 	run := m.state.Run
 	for i := range run.Participants {
-		if p := &run.Participants[i]; run.startsServices() && p.Outcome == levels.OutcomePassed {
+		p := &run.Participants[i]
+		mayCatchUp := p.Registration.CatchUp || p.Policy == levels.PolicyContinue && catchesUp(&p.Registration, run.To)
+		if mayCatchUp && run.startsServices() && p.Outcome == levels.OutcomePassed {
 			m.tracker().retryFailed(&p.Registration, p.Reason)
 		}
 	}

@@ -56,9 +56,9 @@ func (m *Machine) ObservedUnits() []string {
 	return m.supervision().Observed()
 }
 
-// StartedInRun returns the units that should be active during a run that starts services, sorted. They become ObservedUnits after it.
+// StartedInRun returns the started units while ObservedUnits is nil for a run, sorted. The run may be stopping some of them.
 func (m *Machine) StartedInRun() []string {
-	if m.isAtRest() || m.state.Run == nil || !m.state.Run.startsServices() {
+	if m.isAtRest() || m.state.Run == nil {
 		return nil
 	}
 

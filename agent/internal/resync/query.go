@@ -38,7 +38,7 @@ type Query struct {
 	// Observed are the units that should be active, and Ended those of them that are not.
 	Observed []string
 	Ended    []levels.Member
-	// Started are the units that a run in progress has started or found, and EndedInRun those of them that are not active.
+	// Started replaces Observed during a run, and EndedInRun are those of them that are not active.
 	Started    []string
 	EndedInRun []levels.Member
 	// Unanswered are observed units that are active, but leave their clients without an answer.

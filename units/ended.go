@@ -64,10 +64,14 @@ func (w *unitWatch) unitChanged(path dbus.ObjectPath, st *state) bool {
 	return !w.isQuiet
 }
 
-// takeRestarts returns a member in its restart for each unit that is back already, once.
+// takeRestarts returns a member in its restart for each unit that is back already, once. After a change during the reading it leaves
+// that to the next one, because a unit that seems to be back may have been read before its stop.
 func (w *unitWatch) takeRestarts(states map[string]*state) (members []levels.Member) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if !w.current {
+		return nil
+	}
 	for _, unit := range sortedUnits(states) {
 		if states[unit].active() && slices.Contains(w.bounced, busPath(unit)) {
 			members = append(members, levels.Member{Unit: unit, Outcome: levels.OutcomeWaiting, Reason: reasonInterrupted, IsRequested: true})

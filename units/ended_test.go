@@ -238,3 +238,25 @@ func TestFastRestartIsReportedOnce(t *testing.T) {
 		}
 	}
 }
+
+// TestStopDuringAReadingIsNoRestart lets a job stop a unit after the reading has found it active.
+func TestStopDuringAReadingIsNoRestart(t *testing.T) {
+	t.Parallel()
+	const unit = "web.service"
+	active := map[string]*state{unit: {activeState: "active"}}
+	var w unitWatch
+	w.watch(nil, []string{unit})
+	w.store(active, nil)
+	w.forget()
+	w.watch(nil, []string{unit})
+	w.unitChanged(busPath(unit), &state{activeState: "deactivating", job: 1})
+	w.store(active, nil)
+	if got := w.takeRestarts(active); len(got) > 0 {
+		t.Errorf("the outdated reading shows %+v, want no restart", got)
+	}
+	w.watch(nil, []string{unit})
+	w.store(active, nil)
+	if got := w.takeRestarts(active); len(got) != 1 {
+		t.Errorf("the next reading finds it active, and shows %+v, want its restart", got)
+	}
+}

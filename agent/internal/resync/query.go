@@ -107,7 +107,8 @@ func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Dur
 	if q.Err == nil && len(q.Suspects) > 0 {
 		q.Active, _ = units.Active(ctx, q.Suspects) // the next resync tries again
 	}
-	if watched := lists.Union(q.Observed, q.Started, q.Clients.Units); q.Err == nil && len(watched) > 0 { // in one call, because it sets the units to watch
+	watched := lists.Union(q.Observed, q.Started, q.Clients.Units) // in one call, because it sets the units to watch
+	if q.Err == nil && len(watched) > 0 {
 		q.OwnServers = units.ShareServers(q.KnownServers)
 		q.Ended, q.Err = units.Ended(ctx, watched)
 		q.Unanswered = lists.Filter(units.Unanswered(), func(u serviceunit.Unanswered) bool { return !slices.Contains(q.Started, u.Unit) })

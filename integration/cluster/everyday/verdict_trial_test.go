@@ -141,11 +141,12 @@ func TestTrialFastRestartOfADatabaseMovesNothing(t *testing.T) {
 	s.RequireSameMaster(before)
 }
 
-// TestTrialRestartOfASlowProxyTellsOfTheMove needs a start that outlasts the 5 s which a restart gets beside a service of the master.
+// TestTrialRestartOfASlowProxyTellsOfTheMove needs a start between the 7 s that a restart gets beside a service of the master, and the 10 s
+// of a check that has never passed.
 func TestTrialRestartOfASlowProxyTellsOfTheMove(t *testing.T) {
 	s := newSite(t)
 	for _, node := range s.Without(s.witness) {
-		node.WriteFile(t, "/etc/systemd/system/slow.service", "[Service]\nExecStart=sh -c 'sleep 12; exec nginx -g \"daemon off;\"'\n")
+		node.WriteFile(t, "/etc/systemd/system/slow.service", "[Service]\nExecStart=sh -c 'sleep 9; exec nginx -g \"daemon off;\"'\n")
 	}
 	s.runOnBoth("systemctl daemon-reload")
 	s.run(s.n1, addSiteAddress, "cssc service add slow --role all --check http://localhost/ --yes")

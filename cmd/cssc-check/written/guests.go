@@ -53,10 +53,13 @@ func (g *guests) addParent(dir string) {
 	}
 }
 
-// look adds the time since the last look to the periods, if a child has ended.
-func (g *guests) look(group process.Group) {
+// look adds the time since the last look to the periods, if a child has ended. The first look may come just after the unit's start.
+func (g *guests) look(group process.Group, started time.Time) {
 	if len(g.reaped) == 0 {
 		return
+	}
+	if g.lookedAt.IsZero() && time.Since(started) < 2*Interval {
+		g.lookedAt = started
 	}
 	const childFaults = 8 // counted from the field after the name
 	hasReaped := false
@@ -80,15 +83,19 @@ func (g *guests) look(group process.Group) {
 	g.isDue = g.isDue || g.hasAny && g.lookedAt.Before(g.periods[len(g.periods)-1].to)
 }
 
-// followProcesses reports whether a worker has ended: a process that was there at the first look, or has outlasted workerAge. A look may
-// meet a short child by chance, so being seen makes none.
+// followProcesses reports whether a worker has ended: a process that has outlasted workerAge, or the first two looks at the running
+// unit. A look may meet a short child by chance, so being seen makes none.
 func (g *guests) followProcesses(pids []int, now time.Time) (hasLostWorker bool) {
 	before := g.seenAfter
 	g.seenAfter = make(map[int]time.Time, len(pids))
+	appeared := g.lookedAt
+	if before == nil {
+		appeared = now.Add(Interval*3/2 - workerAge)
+	}
 	for _, pid := range pids {
 		at, isKnown := before[pid]
 		if !isKnown {
-			at = g.lookedAt
+			at = appeared
 		}
 		g.seenAfter[pid] = at
 		delete(before, pid)

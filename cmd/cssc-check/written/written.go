@@ -177,7 +177,7 @@ func (w *Watch) search(ctx context.Context, budget int, isNew bool) {
 	if isNew || len(w.users)+len(w.groups) > users {
 		w.findUserFolders()
 	}
-	w.guests.look(w.group)
+	w.guests.look(w.group, w.unit.Started)
 	if w.changed.isEmpty() && (!w.isQuiet || w.guests.isDue) {
 		w.beginFolders()
 	}
@@ -212,8 +212,25 @@ func (w *Watch) findGroup() {
 	}
 }
 
+// readSameRun reads again if the unit has started meanwhile, as it does in each promote. Otherwise the settings would show it as stopped,
+// and no change of its groups would be left to correct that.
+func (w *Watch) readSameRun(ctx context.Context) (serviceunit.Writer, error) {
+	for {
+		before := w.runs
+		unit, err := w.Settings(ctx)
+		if err != nil {
+			return unit, err
+		}
+		w.unit.Groups = unit.Groups
+		w.findGroup()
+		if slices.Equal(before, w.runs) {
+			return unit, nil
+		}
+	}
+}
+
 func (w *Watch) readSettings(ctx context.Context) error {
-	unit, err := w.Settings(ctx)
+	unit, err := w.readSameRun(ctx)
 	if err != nil {
 		w.readAt = time.Time{}
 
@@ -229,7 +246,6 @@ func (w *Watch) readSettings(ctx context.Context) error {
 	w.unit = unit
 	w.readAt = time.Now()
 	w.visited = nil
-	w.findGroup()
 	w.users = lists.AppendNew(w.users, lists.FilterMap(unit.Users, userID)...) // the processes show a user that /etc/passwd lacks
 	for _, folder := range unit.Folders {
 		w.addFolder(folder)

@@ -82,6 +82,13 @@ func (w *unitWatch) takeRestarts(states map[string]*state) (members []levels.Mem
 	return members
 }
 
+// forgetRestart follows a restart that the caller knows of. Its next reading must show the result, and not that the unit was down.
+func (w *unitWatch) forgetRestart(unit string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.bounced = slices.DeleteFunc(w.bounced, func(path dbus.ObjectPath) bool { return path == busPath(unit) })
+}
+
 func (w *unitWatch) contains(path dbus.ObjectPath) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

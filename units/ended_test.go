@@ -239,6 +239,22 @@ func TestFastRestartIsReportedOnce(t *testing.T) {
 	}
 }
 
+// TestOwnRestartIsNotReported is for "cssc service restart", which judges the unit by the next reading.
+func TestOwnRestartIsNotReported(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.target("cssc-init-0.target", map[string]*fakeUnit{"a.service": withoutMainProcess()})
+	d := newDriver(t, f)
+	running := endOf(t, d)
+	f.play(t, "deactivating 7, inactive 7, active 7, = 0")
+	if err := d.Restart(limited(t), "a.service"); err != nil {
+		t.Fatal(err)
+	}
+	if got := endOf(t, d); got != running {
+		t.Errorf("after the restart it is %q, want %q", got, running)
+	}
+}
+
 // TestStopDuringAReadingIsNoRestart lets a job stop a unit after the reading has found it active.
 func TestStopDuringAReadingIsNoRestart(t *testing.T) {
 	t.Parallel()

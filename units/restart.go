@@ -34,6 +34,7 @@ func (d *Driver) Restart(ctx context.Context, unit string) error {
 
 			return fmt.Errorf("%s has not started again: %s", subject, cmp.Or(s.failureReason(ctx, name, st), st.activeState))
 		}
+		d.watch.forgetRestart(name)
 	}
 
 	return nil

@@ -153,7 +153,7 @@ func (m *Machine) noteRun(run *RunState) {
 	switch {
 	case run.To == levels.RoleMaster:
 		m.units.CountFailedNewMembers()
-		m.memory.NoteElected(m.now, m.gatherFacts().Faults())
+		m.memory.NoteElected(m.node(), m.gatherFacts().Faults())
 	case run.From == levels.RoleMaster && run.Sequence == levels.Demote && !m.state.MustReleaseRole:
 		m.memory.NoteGivingUp(m.supervision(), m.gatherFacts())
 	}

@@ -185,10 +185,10 @@ func (g *gatherer) checkFaults() (faults []*Fault) {
 }
 
 // isOutdone reports whether a service of all nodes that does not serve on this master is a fault without a verdict, because it serves on a
-// standby. One that could not run a service of the master does not count: it would hand the role back, since here it sees only a doubt.
+// standby.
 func (g *gatherer) isOutdone() bool {
 	serves := func(peer PeerState) bool {
-		return peer.CanTakeOver && !max(peer.Standing.Handicap, peer.Standing.Doubted, peer.Standing.Lacked).AffectsClients()
+		return peer.CanTakeOver && !peer.Standing.Handicap.AffectsClients() && !peer.Standing.Doubted.AffectsClients()
 	}
 
 	return g.IsMaster && g.Targets.HasAddress() && slices.ContainsFunc(g.past.knownPeers(&g.Node), serves)

@@ -18,13 +18,18 @@ const moveAnswerTimeout = 5 * time.Second
 func (m *Memory) NoteGivingUp(s *Supervision, facts *Facts) {
 	for _, fault := range facts.faults {
 		f := *fault
-		if f.isRequested || f.isUnconfirmable() || facts.settingFor(&f) == FailureReport { // it is no reason to avoid this node
+		if f.isUnconfirmable() || facts.settingFor(&f) == FailureReport { // it is no reason to avoid this node
 			continue
 		}
 		entry := m.remember(&s.Node, gaveUpWith, f.Fault)
 		entry.Unit = f.Unit
 		entry.Term = s.Term
 		entry.Lacked = 0
+		if f.isRequested { // it is no failure, so only this node heeds it, if the role comes back
+			entry.Count = 0
+
+			continue
+		}
 		if !f.IsOfMaster() || f.Kind == levels.FaultMissing { // a standby goes on showing it
 			continue
 		}
@@ -41,9 +46,14 @@ func (m *Memory) NoteGivingUp(s *Supervision, facts *Facts) {
 }
 
 // NoteElected begins a mastership, in which the node can show that it has been repaired. faults are those that it has now.
-func (m *Memory) NoteElected(now levels.Instant, faults []levels.Fault) {
-	m.ElectedAt = now
-	m.MasterSince = now
+func (m *Memory) NoteElected(n *Node, faults []levels.Fault) {
+	m.ElectedAt = n.Now
+	m.MasterSince = n.Now
+	for _, c := range n.Checks.all {
+		if c.IsNotServing { // a fault only beside a standby that serves, which the last master is not yet
+			faults = append(faults, levels.Fault{Kind: levels.FaultCheck, Name: c.Name})
+		}
+	}
 	isPresent := lists.Set(faults, keyOf)
 	m.forget(func(f *Failure) bool {
 		mayHavePassed := f.Lacked == 0 && !isPresent[keyOf(f.Fault)] // nothing has shown that it lasts

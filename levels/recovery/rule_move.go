@@ -167,9 +167,8 @@ func (n *Facts) weighMove(move *Move, peer *peerFacts, assumed, own levels.Handi
 	case mayBeAsBad && !f.runsHereAlone && !f.check.NeverPassed: // its verdict will show whether the move gains anything
 		d = d.notBefore(f.since.Add(doubtTime+f.timing.RiseLag), ruleDoubt)
 	}
-	// Two faults would cause endless failovers unless this node's own earlier move counted. One for a stop by hand is not remembered.
-	hasFailedBefore := peer.hasFailedWith(f) || f.wasGivenUpFor || f.isRequested
-	if hasFailedBefore && remembered >= own && !n.isAnew(f) { // only a repair of the peer would make it better
+	hasFailedBefore := peer.hasFailedWith(f) || f.wasGivenUpFor // the latter, or two faults would cause endless failovers
+	if hasFailedBefore && remembered >= own && !n.isAnew(f) {   // only a repair of the peer would make it better
 		d = d.notBefore(n.nextTurn(f), levels.RuleNextTurn)
 	}
 	startsAgain := f.Kind == levels.FaultUnit && f.isRestartable() && !f.course.start.hasFailed()

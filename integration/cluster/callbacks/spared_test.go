@@ -86,6 +86,7 @@ func TestDepartedProgramsHoldUpNothing(t *testing.T) {
 	for _, node := range s.Members() {
 		harness.Shell(t, node, "systemctl start plain; systemctl stop plain")
 	}
+	s.WaitCheck(0, "") // a demote that begins before the agent has seen the stop would rightly owe the call
 	from := len(s.ReadShared(callsFile))
 	s.RequireSuccess(master, "timeout", "20", "cssc", "switchover", "--yes")
 	s.WaitCheck(0, "")

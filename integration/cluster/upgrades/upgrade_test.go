@@ -143,9 +143,10 @@ func TestKilledAgentOfLastReleaseResumes(t *testing.T) {
 	u := newUpgradeCluster(t, 3)
 	before := u.WaitStable()
 	u.WaitCheck(0, "")
-	for _, node := range u.Members() {
+	// A late promote callback on the master would get a call in the replay, which the last release has not made.
+	for node, level := range map[*lab.Node]string{before.Master: "--demote 1", before.Vice: "--promote 1"} {
 		node.WriteScript(t, "/usr/bin/hold", holdScript)
-		harness.Shell(t, node, "systemd-run --unit hold -p Type=notify cssc run-callback --component hold --demote 1 --promote 1 -- /usr/bin/hold")
+		harness.Shell(t, node, "systemd-run --unit hold -p Type=notify cssc run-callback --component hold "+level+" -- /usr/bin/hold")
 	}
 	recorders := u.RecorderProcesses()
 	u.killIntoUpgrade(u.Spares(before)[0])

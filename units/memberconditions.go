@@ -17,8 +17,8 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
-// memberDropIn sorts after the drop-ins of administrators, like roleDropIn.
-const memberDropIn = "zz-cssc-member.conf"
+// MemberDropIn sorts after the drop-ins of administrators, like roleDropIn.
+const MemberDropIn = "zz-cssc-member.conf"
 
 // memberCondition holds whenever a generator of any release has run, so a file that an earlier release leaves behind blocks nothing.
 // The verb is "Condition" or "Assert".
@@ -45,7 +45,7 @@ func (r RoleFiles) KeepConditions(marker string, isAlone bool, before time.Time)
 		return before, nil
 	}
 	var errs []error
-	for _, name := range unitsWithDropIn(r.Root, systemFolder, memberDropIn) {
+	for _, name := range unitsWithDropIn(r.Root, systemFolder, MemberDropIn) {
 		if _, isWanted := wanted[name]; !isWanted {
 			errs = append(errs, os.Remove(r.memberPath(name)))
 			_ = os.Remove(filepath.Dir(r.memberPath(name))) // fails if it has other drop-ins
@@ -67,7 +67,7 @@ func (r RoleFiles) KeepConditions(marker string, isAlone bool, before time.Time)
 // or will write. So systemd sees no change when one comes or goes. A second reload would blind the agent just as a new service starts.
 // generated has the generator's other files, with keys as in [Generated].
 func MemberShadows(root string, generated map[string]string) map[string]string {
-	members := unitsWithDropIn(root, systemFolder, memberDropIn)
+	members := unitsWithDropIn(root, systemFolder, MemberDropIn)
 	for path := range generated {
 		name, dropIn, _ := strings.Cut(path, ".d/")
 		if slices.Contains(conditionDropIns(), dropIn) && !strings.HasPrefix(name, names.UnitPrefix) {
@@ -76,7 +76,7 @@ func MemberShadows(root string, generated map[string]string) map[string]string {
 	}
 	shadows := map[string]string{}
 	for _, name := range members {
-		shadows[name+".d/"+memberDropIn] = "# Made by cssc-generator: this hides the file of the same name in /etc, see cssc-units(7).\n"
+		shadows[name+".d/"+MemberDropIn] = "# Made by cssc-generator: this hides the file of the same name in /etc, see cssc-units(7).\n"
 	}
 
 	return shadows
@@ -116,7 +116,7 @@ func (r RoleFiles) generatedAt(marker string) time.Time {
 }
 
 func (r RoleFiles) memberPath(name string) string {
-	return filepath.Join(r.Root, "/etc/systemd/system", name+".d", memberDropIn)
+	return filepath.Join(r.Root, "/etc/systemd/system", name+".d", MemberDropIn)
 }
 
 // unitsWithDropIn returns the units that have a drop-in of that name in a directory below root.
@@ -156,6 +156,6 @@ func (t *tree) hasTriggeringCondition(name string) bool {
 	}
 
 	return slices.ContainsFunc(t.unitPaths(name), func(path string) bool {
-		return filepath.Base(path) != memberDropIn && slices.ContainsFunc(t.read(path), isTriggering)
+		return filepath.Base(path) != MemberDropIn && slices.ContainsFunc(t.read(path), isTriggering)
 	})
 }

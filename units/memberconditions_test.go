@@ -21,7 +21,7 @@ func TestMemberConditions(t *testing.T) {
 		normalOutput + "/off.service.d/" + names.StoppedDropIn: condition,
 		normalOutput + "/cssc-own.service.d/" + roleDropIn:     condition,
 		"/etc/systemd/system/picky.service":                    "[Unit]\nConditionPathExists=|/a\n",
-		"/etc/systemd/system/gone.service.d/" + memberDropIn:   "[Unit]\n",
+		"/etc/systemd/system/gone.service.d/" + MemberDropIn:   "[Unit]\n",
 	} {
 		path = filepath.Join(root, path)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -43,7 +43,7 @@ func TestMemberConditions(t *testing.T) {
 	} {
 		m := RoleFiles{Root: root}
 		_, err := m.KeepConditions(step.marker, step.isAlone, time.Time{})
-		found := unitsWithDropIn(m.Root, "/etc/systemd/system", memberDropIn)
+		found := unitsWithDropIn(m.Root, "/etc/systemd/system", MemberDropIn)
 		for i, name := range found {
 			if text, _ := os.ReadFile(m.memberPath(name)); strings.Contains(string(text), "\nAssert") {
 				found[i] += "(assert)"

@@ -11,17 +11,13 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/names"
 )
 
-const (
-	// configMode is that of cssc.toml and its copies, whose commands, URLs and parameters may have passwords.
-	configMode = 0o600
-	// seenFilesName is the file that lists the configuration files whose mode now belongs to the operator.
-	seenFilesName = ".seen-files"
-)
+// configMode is that of cssc.toml and its copies, whose commands, URLs and parameters may have passwords.
+const configMode = 0o600
 
 // protectNewFiles makes each configuration file private that every user can read, but only when it first sees that file. So it covers an
 // upgrade and a file that was written by hand, and obeys a later chmod.
 func protectNewFiles(dir string) (failures error) {
-	record := filepath.Join(dir, seenFilesName)
+	record := filepath.Join(dir, names.SeenFilesName)
 	before, _ := os.ReadFile(record) // without it, all files are new
 	seen := strings.Split(string(before), "\n")
 	copies, _ := filepath.Glob(filepath.Join(dir, names.ConfigName+"*")) // it fails only for a malformed pattern

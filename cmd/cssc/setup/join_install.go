@@ -13,6 +13,8 @@ import (
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/cmd/cssc/cli"
 	"github.com/cssc-ha/cssc/cmd/cssc/nodeaddr"
+	"github.com/cssc-ha/cssc/internal/base/lists"
+	"github.com/cssc-ha/cssc/internal/base/names"
 	"github.com/cssc-ha/cssc/internal/linux/nodecheck"
 	"github.com/cssc-ha/cssc/internal/upgrade"
 	"github.com/cssc-ha/cssc/levels"
@@ -114,7 +116,7 @@ func (e *enrollment) writeFiles() error {
 	if err != nil || e.isOwnCluster {
 		return err
 	}
-	for _, name := range upgrade.CompatFiles() {
+	for _, name := range append(upgrade.CompatFiles(), names.SeenFilesName) { // the agent writes the latter
 		if err := e.remember(filepath.Join(e.Machine.ConfigDir, name)); err != nil {
 			return err
 		}
@@ -206,9 +208,11 @@ func (e *enrollment) restore(ctx context.Context) error {
 			return err
 		}
 	}
-	var err error
+	// A machine in no cluster has none of these. They would keep its services from starting after a removal of cssc.
+	conditions, _ := filepath.Glob(filepath.Join(m.ConfigDir, "../systemd/system/*.d", units.MemberDropIn)) // the pattern is valid
+	err := errors.Join(lists.Map(conditions, os.Remove)...)
 	if !before.hasRun { // else the history of the machine stays
-		err = emptyDirectory(m.RunDir)
+		err = cmp.Or(err, emptyDirectory(m.RunDir))
 		if !before.hasState {
 			err = cmp.Or(err, emptyDirectory(m.StateDir))
 		}

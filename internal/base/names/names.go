@@ -13,6 +13,8 @@ const (
 	DropInName = "conf.d"
 	ConfigFile = ConfigDir + "/" + ConfigName
 	Keyring    = ConfigDir + "/keyring"
+	// SeenFilesName is the file that lists the configuration files whose mode now belongs to the operator.
+	SeenFilesName = ".seen-files"
 )
 
 // The state of a node.

@@ -73,7 +73,7 @@ func TestTrialSetUpRefusals(t *testing.T) {
 	fixture.ExpectNoChange(f, n1, 4, "cssc token", `not in a cluster`)
 	token := fixture.FoundCluster(f, n1, found)
 	join := "cssc join " + n1.Address + " --token " + token
-	fixture.ExpectNoChange(f, n1, 4, "setpriv --reuid 65534 cssc token", `only root`)
+	fixture.ExpectNoChange(f, n1, 4, "setpriv --reuid 65534 cssc token", `with sudo`)
 	fixture.ExpectNoChange(f, n2, 4, "setpriv --reuid 65534 "+join, `only root`)
 	fixture.ExpectNoChange(f, n4, 4, join, `lists only: n1 n2 n3`, `cssc node add n4=ADDRESS`)
 	fixture.ExpectNoChange(f, n4, 4, "hostname n2; "+join, `lists n2 at `+n2.Address, `does not have the address`)

@@ -25,6 +25,8 @@ func TestTrialAgentsSupplyTheFiles(t *testing.T) {
 	harness.Shell(t, s.n2, "echo 'include more*.conf' >>"+confPath+"; chmod 600 /etc/keepalived/*.conf; systemctl reload keepalived")
 	harness.AwaitOutput(t, s.n2, "192.0.2.102", "ip", "address")
 	s.Expect(s.n1, 0, importLine, "192.0.2.102/24", "n2:/etc/keepalived/more.conf:1: instance more is not in all files")
+	s.Expect(s.n1, 1, "setpriv --reuid 65534 "+importLine, "with sudo")
+	harness.Shell(t, s.n1, "chmod 644 "+harness.ConfigPath)
 	s.Expect(s.n1, 0, "setpriv --reuid 65534 "+importLine, "the file of n2 is not compared: only an administrator")
 
 	harness.Shell(t, s.n2, "mv "+confPath+" /srv/")

@@ -99,6 +99,8 @@ func TestTrialFrozenDiskInASwitchover(t *testing.T) {
 	f := harness.NewStoppedCluster(t, lab.ClusterConfig{Size: 3, StateDisk: true}, 2*time.Second)
 	f.Boot(t)
 	old := f.WaitStable().Master
+	harness.AwaitOutput(t, old, "configuration applied to the cluster", "journalctl", "-u", harness.AgentUnit)
+	f.WaitSameState() // a write of the founding that hangs would refuse the switchover
 	before := old.Journal(t, "-u", harness.AgentUnit)
 	old.FreezeDisk(t)
 	_, _, _ = old.Exec("timeout", "5", "cssc", "switchover", "--yes")

@@ -3,7 +3,7 @@ package peer
 import (
 	"cmp"
 	"context"
-	"strings"
+	"fmt"
 
 	"github.com/cssc-ha/cssc/levels"
 )
@@ -32,14 +32,5 @@ func requesterOf(ctx context.Context) requester {
 func Requester(ctx context.Context, self levels.NodeID) string {
 	who := requesterOf(ctx)
 
-	return Origin(cmp.Or(who.user, "an unknown user"), cmp.Or(who.node, self))
-}
-
-// Origin adds to a requester the node that has received the request. A request that is passed on keeps the node where it was typed.
-func Origin(by string, node levels.NodeID) string {
-	if !strings.Contains(by, " on ") {
-		by += " on " + string(node)
-	}
-
-	return Clean(by)
+	return fmt.Sprintf("%s on %s", cmp.Or(who.user, "an unknown user"), cmp.Or(who.node, self))
 }

@@ -256,7 +256,7 @@ func (r *run) write(ctx context.Context) (uint64, error) {
 	active := r.Config()
 	first := agreed.Replacement{Next: configchange.Adopted(active)}
 	change := agreed.Replacement{Next: configchange.DescribeFile(r.text, &r.next), Base: r.state.Configuration.Generation, Removed: r.removed}
-	change.Next.By = peer.Origin(r.asked.By, r.Self())
+	change.Next.By = fmt.Sprintf("%s on %s", peer.Clean(r.asked.By), r.Self())
 	change.Next.Reason = peer.Clean(r.asked.Reason)
 	change.Next.Changes = config.Changes(r.now, r.next)
 	for _, answer := range r.checks {

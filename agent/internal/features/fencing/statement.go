@@ -34,7 +34,7 @@ type confirmOffResponse struct {
 
 func (f *Feature) handleConfirmOff(ctx context.Context, from levels.NodeID, request confirmOffRequest) (confirmOffResponse, error) {
 	if from != f.Self() {
-		request.By = peer.Origin(request.By, from)
+		request.By = peer.Clean(request.By) + " on " + string(from)
 		request.Reason = peer.Clean(request.Reason)
 	}
 	var answer confirmOffResponse

@@ -63,7 +63,7 @@ func (r *remotePart) track(view levels.OperationView, follow tracker, onEnd func
 	view.Step = "about to begin"
 	r.list = append(r.list, view)
 	r.Publisher.AddUrgent(machine.ReportOperationStarted{Operation: view})
-	r.Journal.Note(eventlog.OfOperation(view.Node, view, peer.Origin(view.By, r.Self())))
+	r.Journal.Note(eventlog.OfOperation(view.Node, view, view.By+" on "+string(r.Self())))
 	id := view.ID
 	r.Tasks.Run(followLimit, func(ctx context.Context) tasks.Result {
 		result, reason := follow(ctx, &view, func() {

@@ -199,7 +199,7 @@ func (f *Feature) handleOperation(ctx context.Context, from levels.NodeID, recei
 	}
 	id, plan, err := f.operate(ctx, machine.OperationRequested{
 		Kind: received.Kind, Mode: received.Mode, To: received.To, Force: received.Force, Reason: received.Reason,
-		By: peer.Origin(received.By, from), KeepVoting: received.KeepVoting, DryRun: received.DryRun,
+		By: fmt.Sprintf("%s on %s", received.By, from), KeepVoting: received.KeepVoting, DryRun: received.DryRun,
 		AwaitsMaster: received.AwaitsMaster && received.Part, Unit: received.Unit, Cancels: received.Cancels,
 	}, r)
 

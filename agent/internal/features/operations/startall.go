@@ -134,7 +134,7 @@ func (p *startPart) ask(c *config.Config) {
 				return ""
 			}
 
-			return peer.Origin(answer.By, node.Name)
+			return peer.Clean(answer.By + " on " + string(node.Name))
 		}), func(by string) bool { return by != "" })
 
 		return func() {

@@ -124,7 +124,7 @@ func (f *Feature) sendPause(ctx context.Context, request pauseRequest) (pauseRes
 	answer, err := f.command.Call(ctx, master, request)
 	switch {
 	case err == nil && master != f.Self() && (request.Length > 0 || answer.WasPaused):
-		f.Journal.NoteCommand(peer.Origin(request.By, f.Self()), request.text())
+		f.Journal.NoteCommand(request.By+" on "+string(f.Self()), request.text())
 	case errors.Is(err, levels.ErrUnreachable) && facts.master != "" && facts.seen.Master == "": // other nodes may be off too
 		return answer, fmt.Errorf("%w: the master %s does not answer: %s", levels.ErrRefused, master, facts.seen.Why)
 	case errors.Is(err, levels.ErrUnreachable) && facts.master != "":
@@ -153,7 +153,7 @@ func (f *Feature) handlePause(ctx context.Context, from levels.NodeID, request p
 	if err != nil {
 		return answer, err
 	}
-	request.By = peer.Origin(request.By, from)
+	request.By = fmt.Sprintf("%s on %s", peer.Clean(request.By), from)
 	request.Reason = peer.Clean(request.Reason)
 	if request.Length == 0 {
 		answer.WasPaused, err = f.endPause(ctx, &facts)

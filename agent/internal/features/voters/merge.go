@@ -94,7 +94,7 @@ func (f *Feature) MergeNode(ctx context.Context, request levels.MergeRequest) er
 // handleMerge begins to move this node. The sender gains nothing that a shutdown and a start by request would not give it.
 func (f *Feature) handleMerge(ctx context.Context, from levels.NodeID, request mergeRequest) (none struct{}, _ error) {
 	target := election.ClusterID(request.Cluster)
-	by := peer.Origin(request.By, from)
+	by := fmt.Sprintf("%s on %s", peer.Clean(request.By), from)
 	var own, current election.ClusterID
 	var isPaused bool
 	if err := f.Tasks.Do(ctx, func() {

@@ -312,10 +312,19 @@ func (s *session) callBatch(ctx context.Context, requests []request) []*dbus.Cal
 	if err := s.openCalls.Acquire(ctx, int64(len(requests))); err != nil {
 		return slices.Repeat([]*dbus.Call{{Err: err}}, len(requests))
 	}
-	defer s.openCalls.Release(int64(len(requests)))
-	calls := lists.Map(requests, func(r request) *dbus.Call { return s.begin(ctx, r) })
-
-	return lists.Map(calls, func(call *dbus.Call) *dbus.Call { return <-call.Done })
+	// The bus counts a call until its reply, even if the caller has given up.
+	calls := lists.Map(requests, func(r request) *dbus.Call { return s.begin(context.WithoutCancel(ctx), r) })
+	replies := make(chan []*dbus.Call, 1)
+	go func() {
+		defer s.openCalls.Release(int64(len(calls)))
+		replies <- lists.Map(calls, func(call *dbus.Call) *dbus.Call { return <-call.Done })
+	}()
+	select {
+	case calls := <-replies:
+		return calls
+	case <-ctx.Done():
+		return slices.Repeat([]*dbus.Call{{Err: ctx.Err()}}, len(requests))
+	}
 }
 
 // begin sends a request and does not wait for the reply.

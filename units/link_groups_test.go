@@ -74,6 +74,7 @@ func TestEndOfAGroupKeepsTheConnection(t *testing.T) {
 }
 
 // TestGroupsRespectTheCallLimitTogether makes more single calls than the bus allows for one connection, while systemd answers none.
+// The calls of the second round meet those that the first has given up.
 func TestGroupsRespectTheCallLimitTogether(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
@@ -84,15 +85,17 @@ func TestGroupsRespectTheCallLimitTogether(t *testing.T) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	var calls sync.WaitGroup
-	for _, s := range slices.Repeat(sessions, 10) {
-		calls.Go(func() {
-			if _, err := s.loadedUnits(ctx, []string{"*"}); isRemote(err, busName+".Error.LimitsExceeded") {
-				t.Error(err)
-			}
-		})
+	for range 2 {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		var calls sync.WaitGroup
+		for _, s := range slices.Repeat(sessions, 10) {
+			calls.Go(func() {
+				if _, err := s.loadedUnits(ctx, []string{"*"}); isRemote(err, busName+".Error.LimitsExceeded") {
+					t.Error(err)
+				}
+			})
+		}
+		calls.Wait()
+		cancel()
 	}
-	calls.Wait()
 }

@@ -239,10 +239,12 @@ func (s *callbacks) isCatchUp(r *levels.Registration, role levels.Role) bool {
 	return catchesUp(r, role) && r.Position.Sequence == levels.Promote && slices.Contains(s.Restarted, r.Component)
 }
 
-// mustCatchUp reports whether the call of the running level must wait for lower ones of the same program.
+// mustCatchUp reports whether the call of the running level must wait for the missed calls of its program, or for lower ones of others.
+// Those can appear after the level has begun.
 func (t *tracker) mustCatchUp(r *levels.Registration) bool {
-	return t.run.startsServices() &&
-		(t.Registering[r.Client] != 0 || slices.ContainsFunc(t.CatchUps, func(c catchUp) bool { return c.Client == r.Client }))
+	isOwn := func(c catchUp) bool { return c.Client == r.Client }
+
+	return t.run.startsServices() && (t.Registering[r.Client] != 0 || slices.ContainsFunc(t.CatchUps, isOwn) || t.catchUpReason() != "")
 }
 
 func (s *callbacks) catchUpFailure(client levels.ClientID) string {

@@ -27,9 +27,12 @@ func (m *machine) shutdown() (operation levels.OperationView, exists bool) {
 }
 
 // keepsReplica reports whether a shutdown has yet to take the role of a standby, with which its database stops.
+// A run that began earlier has another cause.
 func keepsReplica(status *levels.Status, shutdown *levels.OperationView) bool {
 	if run := status.Run; run != nil {
-		return run.StopsClients || run.Sequence == levels.Shut && (status.Role != levels.RoleOffline || !status.Qualified)
+		isBeforeReplica := run.StopsClients || run.Sequence == levels.Shut && (status.Role != levels.RoleOffline || !status.Qualified)
+
+		return isBeforeReplica || run.Started < shutdown.Started
 	}
 
 	return shutdown.Step == "waiting for the services of the master to stop"
@@ -37,9 +40,11 @@ func keepsReplica(status *levels.Status, shutdown *levels.OperationView) bool {
 
 // checkRemoval follows the removal of standbys from the in-sync set. A shutdown of all nodes must end the primary before it stops one.
 // A primary that has started since serves because that shutdown has failed. A forced one keeps its order only while the master's agent
-// answers, and a standby leaves at once if the operator wipes its state, or shuts it down by a later command of its own.
+// answers the node where it was typed. A standby leaves at once if the operator wipes its state, or shuts it down by a later command.
 func (j *judge) checkRemoval(primary *unit, removed []levels.NodeID) {
-	if master := primary.system.agent(); j.ledger.isStopForced && (master == nil || master.begunAt > j.ledger.allStoppedAt) {
+	master := primary.system.agent()
+	isSilent := master == nil || master.begunAt > j.ledger.allStoppedAt || slices.Contains(j.ledger.cutFromStop, primary.system.name)
+	if j.ledger.isStopForced && isSilent {
 		return
 	}
 	for _, node := range removed {

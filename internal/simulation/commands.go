@@ -168,7 +168,14 @@ func (s shell) shutdown(ctx context.Context) error {
 		node = ""
 		leaving = s.world.machines
 		request.Kind = levels.OperationClusterShutdown
+		var cut []string
+		for _, m := range leaving {
+			if !m.isLinked(s.subject()) {
+				cut = append(cut, m.name)
+			}
+		}
 		for _, w := range s.world.worlds {
+			w.judge.ledger.cutFromStop = cut
 			w.judge.ledger.allStoppedAt = w.now()
 			w.judge.ledger.isStopForced = s.step.Has("force")
 		}

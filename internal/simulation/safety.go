@@ -25,6 +25,8 @@ type ledger struct {
 	// allStoppedAt is when the operator last asked for a shutdown of all nodes.
 	allStoppedAt time.Duration
 	isStopForced bool
+	// cutFromStop names the machines that had no link to the one where that was typed.
+	cutFromStop []string
 	// checkpoints numbers those that were written, savedCheckpoint is the last acknowledged one. epoch counts forgetClusterState.
 	checkpoints, savedCheckpoint, epoch int
 	// master is the last one of a configured cluster, term its term.

@@ -133,9 +133,6 @@ random: RANDOM_TEST ?= TestRandomChanges
 random: lab ## SEQUENCES (200) of RANDOM_TEST (TestRandomChanges) in JOBS (4) processes, from seed FIRST (1), as root; logs in build/random
 	$(call play_sequences,$(RANDOM_TEST))
 
-.PHONY: random-boards
-random-boards: random-two random-three ## both of the following, as root
-
 .PHONY: random-two
 random-two: SEQUENCES = 100
 random-two: JOBS = 5

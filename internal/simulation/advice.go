@@ -120,6 +120,9 @@ func (s *session) adviceIn(text string, m *machine) (list []advice) {
 	if strings.Contains(text, wording.GiveUpRolling) {
 		list = append(list, advice{machine: m.cluster(), step: history.Step{Kind: "rolling-reboot", Words: []string{"cancel", "force"}}})
 	}
+	if strings.Contains(text, "remove the vote with: "+wording.ApplyFile) { // while that node runs, the refusal asks for its shutdown
+		list = append(list, advice{machine: m.cluster(), step: history.Step{Kind: "apply"}, switchOff: marked})
+	}
 	if match := disposablePattern.FindStringSubmatch(text); match != nil {
 		list = append(list, advice{machine: m.cluster(), step: history.Step{Kind: "apply", Words: []string{"data=" + match[1]}}})
 	}

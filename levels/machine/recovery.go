@@ -130,7 +130,7 @@ func (m *Machine) expireRecovery() {
 	units.Expire()
 	isAtRest := m.isAtRest()
 	work := m.work()
-	units.FollowNewServices(work, isAtRest)
+	units.FollowNewServices(work, isAtRest && m.reloadTime() == 0)
 	if isAtRest {
 		units.DropCarriedStops()
 	}

@@ -60,8 +60,9 @@ func (s *Units) HasRun(name string) bool {
 	return n.isListed && n.trial == proven
 }
 
-// FollowNewServices counts a service as having run once its checks pass. Only a node at rest observes its units.
-func (s *Supervision) FollowNewServices(work *Work, isAtRest bool) {
+// FollowNewServices counts a service as having run once its checks pass. isObserved is false during a run and during a daemon-reload,
+// when the node would not learn of an end.
+func (s *Supervision) FollowNewServices(work *Work, isObserved bool) {
 	for _, u := range s.all {
 		if !u.novelty.isListed {
 			continue
@@ -69,7 +70,7 @@ func (s *Supervision) FollowNewServices(work *Work, isAtRest bool) {
 		target, _ := s.checkedTarget(u.name)
 		_, hasCheck := s.Checks.Judging(u.name, func(*levels.CheckView) bool { return true })
 		_, isUnproven := s.Checks.Judging(u.name, func(c *levels.CheckView) bool { return c.State != levels.CheckPassing })
-		switch isUp := isAtRest && s.runs(target, u.name, work) && !isUnproven; {
+		switch isUp := isObserved && s.runs(target, u.name, work) && !isUnproven; {
 		case isUp && hasCheck:
 			s.noteHasRun(u)
 		case isUp && u.novelty.trial == untried:

@@ -138,5 +138,10 @@ func (m *memberSyncPart) describe(report *host.Report) {
 	if a := m.awaitedStop; a.unit != "" && m.View.State == levels.StateUp && m.Clock().Sub(a.since) >= unitwork.SlowTime {
 		text := a.unit + " starts here when " + string(a.node) + " has loaded the same configuration and stopped it; see the status there"
 		report.Found.Put("stop on another node", levels.NewProblem(levels.ProblemConfigNotInstalled, text))
+		if m.View.Role == levels.RoleMaster && !m.Levels.IsOptionalOnMaster(a.unit) {
+			wait := levels.Outage{Kind: levels.OutageFailure, Node: report.Node, Text: string(report.Node) + ": " + a.String(), IsWait: true}
+			report.Wait = cmp.Or(report.Wait, wait)
+			report.WaitElsewhere = cmp.Or(report.WaitElsewhere, wait)
+		}
 	}
 }

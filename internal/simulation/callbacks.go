@@ -162,7 +162,7 @@ func (j *judge) noteProgramStop(u *unit) {
 		if !hasShut && !u.isKilled && !u.hasTrait(history.Optional) && !slices.Contains(s.run.primaries, u.name) && g.isRegistered {
 			j.fail(InvariantInOrder, "skipped-call", s.machine, "stops %s before its shut callback", u.name)
 		}
-	case !u.isMandatoryTier(), s.electedAt == 0, g.hasDemoted() && u.pinged != g:
+	case !u.isMandatoryTier(), s.electedAt == 0, g.hasDemoted() && u.pinged != g && !s.isPromotedAgain():
 		j.fail(InvariantLeftAlone, "needless-kill", s.machine, "ends %s, which is optional or a standby", u.name)
 	default:
 		u.returnOwedSince = j.world.now()
@@ -177,6 +177,16 @@ func (j *judge) mayBeLeaving(m *machine) bool {
 
 	return o.nodes[m.index].mayHaveLeft() || m.system.isPreparing || m.system.isStopping || !j.reference().IsEligible(m.name) ||
 		slices.ContainsFunc(o.orders, mayReachNode)
+}
+
+// isPromotedAgain reports whether a master undoes a failed demote. As after an election, its tiers then count as primaries from the start.
+func (s *system) isPromotedAgain() bool {
+	if s.process == nil {
+		return false
+	}
+	status := s.process.agent.Status()
+
+	return status != nil && status.Role == levels.RoleMaster && status.Run != nil && status.Run.Sequence == levels.Promote
 }
 
 // hasDemoted reports whether the agent has accepted the success of both demote calls, and the node has not been promoted since.

@@ -79,7 +79,7 @@ func TestRemovedMachineIsFree(t *testing.T) {
 		harness.NodeOf(t, removed).End("systemctl", "--no-block", "reboot")
 		removed.WaitExit(t)
 		removed.PowerOn(t)
-		s.AwaitOutput(removed, "systemctl is-active multi-user.target && echo booted", "booted")
+		harness.AwaitSuccess(t, removed, "systemctl is-active multi-user.target")
 	}
 	harness.Shell(t, removed, "systemctl enable app")
 	s.Require(master, "cssc service add app --yes", 0)

@@ -31,7 +31,7 @@ func TestStandbyWithoutGenerator(t *testing.T) {
 		harness.NodeOf(t, standby).End("systemctl", "--no-block", "reboot")
 		standby.WaitExit(t)
 		standby.PowerOn(t)
-		s.AwaitOutput(standby, "systemctl is-active multi-user.target && echo booted", "booted")
+		harness.AwaitSuccess(t, standby, "systemctl is-active multi-user.target")
 	}
 	harness.Shell(t, standby, "systemctl enable app picky former")
 	apply(s, roles.Master, "[[service]]\nunit = 'app'\n[[service]]\nunit = 'picky'\n[[service]]\nunit = 'former'\n", 0)

@@ -69,9 +69,10 @@ func (w *webCluster) awaitServed(nodes ...*lab.Node) {
 	w.t.Logf("%s answered after %v", harness.Names(nodes), time.Since(began).Round(time.Millisecond))
 }
 
-// awaitFit waits until both nodes are fit, and no check lacks a verdict.
+// awaitFit waits until both nodes are fit, and no check lacks a verdict. Just after a start, the service's check is still idle.
 func (w *webCluster) awaitFit() {
 	w.t.Helper()
+	harness.AwaitSuccess(w.t, w.n1, "cssc status | grep '^check web .* state=passing'")
 	for _, node := range []*lab.Node{w.n1, w.n2} {
 		harness.NodeOf(w.t, node).AwaitCheck(0, "")
 		lab.Eventually(w.t, harness.SettleLimit, "the verdicts of "+node.Name, func() error {

@@ -14,7 +14,7 @@ import (
 const rollingText = `
 [[check]]
 name = "ready"
-command = ["test", "-e", "/run/ready"]
+command = ["test", "-e", "/run/ready", "-o", "!", "-e", "/lab/booted"]
 interval = "300ms"
 timeout = "300ms"
 [[check]]
@@ -51,6 +51,7 @@ func TestRollingRebootWaitsForTheChecks(t *testing.T) {
 	for _, node := range c.Members() {
 		node.Run(t, "touch", "/run/ready")
 	}
+	c.TouchShared("/lab/booted") // a check that fails at the first boot could move the role
 	roles := c.WaitStable()
 	for _, isCanceled := range []bool{true, false} {
 		c.WaitCheck(0, "")

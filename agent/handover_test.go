@@ -44,3 +44,46 @@ func TestChangedRoleWaitsForNoDeadNode(t *testing.T) {
 		}
 	}, withWeb)
 }
+
+// TestChangedRoleWaitsForAHalfHeardNode gives the spare's service to the master. During the spare's stop, the master ceases to hear it.
+func TestChangedRoleWaitsForAHalfHeardNode(t *testing.T) {
+	tests := map[string]struct {
+		tables   string
+		isOutage bool
+	}{
+		"required": {isOutage: true},
+		"optional": {tables: "[[component]]\nname = \"web.service\"\non_failure = \"continue\"\n"},
+	}
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			runClusterTest(t, func(c *cluster) {
+				c.waitPermits()
+				c.applyWeb(webService + "role = \"spare\"\n" + test.tables)
+				spare := c.nodes["n3"]
+				spare.set(func() { spare.stuck = true })
+				defer spare.set(func() { spare.stuck = false })
+				c.applyAs("n1", tableOf("", "n1", "n2", "n3")+webService+test.tables, levels.ApplyRequest{})
+				c.network.keepGossip("n3")
+				c.network.cutLink("n3", "n1")
+				status := c.nodes["n1"].waitStatus("n1 names the node for which it waits", func(s *levels.Status) bool {
+					return strings.Contains(strings.Join(s.Problems, "\n"), webUnit+" starts here when n3 has")
+				})
+				if events := c.webEvents(); strings.Contains(events, "n1:start") {
+					c.t.Errorf("got %q although n3 has not answered", events)
+				}
+				if isOutage := status.Outage != ""; isOutage != test.isOutage {
+					c.t.Errorf("got the outage %q", status.Outage)
+				}
+			}, withWeb)
+		})
+	}
+}
+
+// keepGossip makes the others see the node's present gossip state from now on, as if a third node confirmed that it is alive.
+func (n *network) keepGossip(id levels.NodeID) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	state := n.gossipStates[id]
+	state.Alive = true
+	n.stuck = map[levels.NodeID]levels.GossipState{id: state}
+}

@@ -22,8 +22,37 @@ import (
 // Each node loads a configuration at its own time. A service that it gives to another role would run twice until its former node has
 // stopped it. So a node asks the others before it starts new members. It saves nothing, because a restarted agent asks again.
 
-// askInterval separates two rounds of questions.
-const askInterval = 250 * time.Millisecond
+const (
+	// askInterval separates two rounds of questions.
+	askInterval = 250 * time.Millisecond
+	// maxLoaded limits loadedConfigs. A node that is further behind must answer.
+	maxLoaded = 16
+)
+
+// loadedConfigs are the configurations that this process has had, the active one first. A change makes a new list, so a task may read it.
+type loadedConfigs []*config.Config
+
+func (l loadedConfigs) with(active *config.Config) loadedConfigs {
+	if len(l) > 0 && l[0] == active {
+		return l
+	}
+	earlier := lists.Without(l, func(c *config.Config) bool { return c.Hash == active.Hash })
+
+	return lists.Head(slices.Concat(loadedConfigs{active}, earlier), maxLoaded)
+}
+
+// keepsRoles reports whether the unit has had its roles since the configuration with this hash. A node that has loaded that one cannot
+// run the unit in another role. The last change must have kept the roles too, because a node may still be stopping what it has moved.
+func (l loadedConfigs) keepsRoles(unit, hash string) bool {
+	rolesIn := func(c *config.Config) []string { return lists.Map(config.ServicesOf(c.Services, unit), config.Service.Role) }
+	for i := 1; i < len(l) && slices.Equal(rolesIn(l[i]), rolesIn(l[0])); i++ {
+		if hash == l[i].Hash || hash == l[0].Hash {
+			return true
+		}
+	}
+
+	return false
+}
 
 // unstoppedRequest asks which of the services a node has yet to stop for the configuration with this hash.
 type unstoppedRequest struct {
@@ -61,9 +90,10 @@ func (m *memberSyncPart) askOthers() bool {
 	}
 	cluster := m.Roster.Cluster()
 	generation := m.files.generation()
+	loaded := m.loaded
 	m.isAsking = true
 	m.Tasks.Run(resync.Timeout, func(ctx context.Context) tasks.Result {
-		found, err := m.findUnstopped(ctx, c, cluster, generation, own)
+		found, err := m.findUnstopped(ctx, loaded, cluster, generation, own)
 
 		return func() {
 			m.isAsking = false
@@ -88,18 +118,24 @@ func (m *memberSyncPart) askOthers() bool {
 
 // findUnstopped returns one of the services that do not run here yet, and that a reachable node of another role has not stopped.
 func (f *Feature) findUnstopped(
-	ctx context.Context, c *config.Config, cluster *roster.Cluster, generation uint64, own []string,
+	ctx context.Context, loaded loadedConfigs, cluster *roster.Cluster, generation uint64, own []string,
 ) (awaitedStop, error) {
+	c := loaded[0]
 	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(c), own)
 	if err != nil {
 		return awaitedStop{}, err
 	}
 	for _, node := range cluster.Others((*roster.Node).MayAnswer) {
-		units := lists.Filter(own, func(unit string) bool { return !states[unit].IsActive && !hasRole(c, unit, cluster.Find(node).Role) })
+		other := cluster.Find(node)
+		units := lists.Filter(own, func(unit string) bool { return !states[unit].IsActive && !hasRole(c, unit, other.Role) })
 		if len(units) == 0 {
 			continue
 		}
-		if running := f.askUnstopped(ctx, node, unstoppedRequest{Hash: c.Hash, Units: units}, generation); len(running) > 0 {
+		running, isKnown := f.askUnstopped(ctx, node, unstoppedRequest{Hash: c.Hash, Units: units}, generation)
+		if !isKnown {
+			running = lists.Without(units, func(unit string) bool { return loaded.keepsRoles(unit, other.ConfigHash) })
+		}
+		if len(running) > 0 {
 			return awaitedStop{unit: peer.Clean(running[0]), node: node}, nil
 		}
 	}
@@ -107,20 +143,17 @@ func (f *Feature) findUnstopped(
 	return awaitedStop{}, nil
 }
 
-// askUnstopped returns the units that the node may have yet to stop. A node of 0.7 only says whether it still installs a generation.
-func (f *Feature) askUnstopped(ctx context.Context, node levels.NodeID, request unstoppedRequest, generation uint64) []string {
+// askUnstopped returns the units that the node has yet to stop. A node of 0.7 only says whether it still installs a generation.
+func (f *Feature) askUnstopped(
+	ctx context.Context, node levels.NodeID, request unstoppedRequest, generation uint64,
+) (units []string, isKnown bool) {
 	answer, err := f.calls.unstopped.Call(ctx, node, request)
-	if err == nil {
-		return answer.Units
+	if !peer.IsAnswer(err) {
+		return answer.Units, err == nil
 	}
-	if peer.IsAnswer(err) {
-		rollout, err := f.calls.rollout.Call(ctx, node, rolloutRequest{Generation: generation})
-		if err == nil && (rollout.Generation >= generation || rollout.State == levels.RolloutFailed) {
-			return nil
-		}
-	}
+	rollout, err := f.calls.rollout.Call(ctx, node, rolloutRequest{Generation: generation})
 
-	return request.Units
+	return nil, err == nil && (rollout.Generation >= generation || rollout.State == levels.RolloutFailed)
 }
 
 // handleUnstopped names no unit once this node has loaded the same configuration. What still runs then is not the result of a change.

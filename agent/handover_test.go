@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/levels"
+	"github.com/cssc-ha/cssc/levels/machine"
 )
 
 // TestChangedRoleStartsAfterTheStop gives the master's service to the vice, while the master's stop of it fails.
@@ -86,4 +87,50 @@ func (n *network) keepGossip(id levels.NodeID) {
 	state := n.gossipStates[id]
 	state.Alive = true
 	n.stuck = map[levels.NodeID]levels.GossipState{id: state}
+}
+
+// TestNewMasterWaitsForTheStop gives the spare's service to the master, and changes the master during the spare's stop.
+func TestNewMasterWaitsForTheStop(t *testing.T) {
+	for name, changeMaster := range map[string]func(*cluster){
+		"switchover":  func(c *cluster) { c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationSwitchover}) },
+		"lost master": func(c *cluster) { c.network.isolate("n1") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			runClusterTest(t, func(c *cluster) {
+				c.waitPermits()
+				c.applyWeb(webService + "role = \"spare\"\n")
+				spare := c.nodes["n3"]
+				spare.set(func() { spare.log, spare.stuck = nil, true })
+				c.applyAs("n1", tableOf("", "n1", "n2", "n3")+webService, levels.ApplyRequest{})
+				time.Sleep(2 * time.Second)
+				changeMaster(c)
+				time.Sleep(10 * testLease)
+				if events, why := c.webEvents(), c.nodes["n2"].agent.Status().Why; events != "" || !strings.Contains(why, webUnit) {
+					c.t.Errorf("got %q and the reason %q while n3 runs the service", events, why)
+				}
+				spare.set(func() {
+					spare.stuck = false
+					delete(spare.active, webUnit)
+				})
+				c.waitRole("n2", levels.RoleMaster)
+				if events := c.webEvents(); !strings.Contains(events, "n2:start") {
+					c.t.Errorf("got %q, want the start on n2", events)
+				}
+			}, withWeb)
+		})
+	}
+}
+
+// TestNewMasterWaitsForNoIdleNode loses the master while gossip says that the spare lacks a new service, which it does not run.
+func TestNewMasterWaitsForNoIdleNode(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		c.network.keepGossip("n3")
+		c.applyWeb(webService)
+		c.network.isolate("n1")
+		time.Sleep(4 * testLease)
+		if events := c.webEvents(); !strings.Contains(events, "n2:start") {
+			c.t.Errorf("got %q, want the start on n2", events)
+		}
+	}, withWeb)
 }

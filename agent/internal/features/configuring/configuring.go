@@ -48,11 +48,14 @@ type Feature struct {
 	files      filePart
 	activation activationPart
 	memberSync memberSyncPart
+	successor  successorPart
 	adoption   adoptionPart
 	catchUp    catchUpPart
 	rollout    rolloutPart
 	released   releasePart
 	calls      calls
+	// loaded has the configurations before the active one.
+	loaded loadedConfigs
 }
 
 type calls struct {
@@ -68,6 +71,7 @@ func New(h *host.Host, ports Ports) *Feature {
 	f.files.Feature = f
 	f.activation.Feature = f
 	f.memberSync.Feature = f
+	f.successor.Feature = f
 	f.released.Feature = f
 	f.catchUp.Feature = f
 	f.rollout.Feature = f
@@ -81,6 +85,7 @@ func New(h *host.Host, ports Ports) *Feature {
 	h.Add(host.Hooks{Follow: f.catchUp.follow, Deadline: f.catchUp.deadline})
 	h.Add(host.Hooks{Follow: f.rollout.noteFailures})
 	h.Add(host.Hooks{Follow: f.memberSync.follow, Deadline: f.memberSync.deadline, Describe: f.memberSync.describe})
+	h.Add(host.Hooks{Follow: f.successor.follow, Deadline: f.successor.deadline, Hold: f.successor.hold})
 	h.Add(host.Hooks{Follow: f.released.follow, Resync: f.released.joinResync})
 	h.Add(host.Hooks{Hold: f.holdMoved, Describe: f.describeMoved})
 	if h.Group == "" {
@@ -145,6 +150,8 @@ func (f *Feature) Stop() { f.activation.withdrawStaged() }
 func (f *Feature) Change(next *config.Config) core.Request {
 	return core.Request{Event: machine.Configured{Config: next.Levels}, Then: func(err error) {
 		if err == nil {
+			f.loaded = f.loaded.with(f.Config())
+			f.successor.noteChange(next)
 			f.ApplyConfig(next)
 			f.files.awaitsUnits = true
 		}

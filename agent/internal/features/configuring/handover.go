@@ -29,13 +29,10 @@ const (
 	maxLoaded = 16
 )
 
-// loadedConfigs are the configurations that this process has had, the active one first. A change makes a new list, so a task may read it.
+// loadedConfigs are the configurations that this process has had, the newest first. A change makes a new list, so a task may read it.
 type loadedConfigs []*config.Config
 
 func (l loadedConfigs) with(active *config.Config) loadedConfigs {
-	if len(l) > 0 && l[0] == active {
-		return l
-	}
 	earlier := lists.Without(l, func(c *config.Config) bool { return c.Hash == active.Hash })
 
 	return lists.Head(slices.Concat(loadedConfigs{active}, earlier), maxLoaded)
@@ -44,8 +41,7 @@ func (l loadedConfigs) with(active *config.Config) loadedConfigs {
 // keepsRoles reports whether the unit has had its roles since the configuration with this hash. A node that has loaded that one cannot
 // run the unit in another role. The last change must have kept the roles too, because a node may still be stopping what it has moved.
 func (l loadedConfigs) keepsRoles(unit, hash string) bool {
-	rolesIn := func(c *config.Config) []string { return lists.Map(config.ServicesOf(c.Services, unit), config.Service.Role) }
-	for i := 1; i < len(l) && slices.Equal(rolesIn(l[i]), rolesIn(l[0])); i++ {
+	for i := 1; i < len(l) && hasSameRoles(l[i], l[0], unit); i++ {
 		if hash == l[i].Hash || hash == l[0].Hash {
 			return true
 		}
@@ -80,20 +76,43 @@ func hasRole(c *config.Config, unit string, role levels.Role) bool {
 	return slices.ContainsFunc(c.Services, func(s config.Service) bool { return s.Unit == unit && s.Role() == role.String() && !s.Stopped })
 }
 
+// unitsOf returns the services that run in the role.
+func unitsOf(c *config.Config, role levels.Role) []string {
+	return lists.Filter(config.ChangedServices(nil, c.Services), func(unit string) bool { return hasRole(c, unit, role) })
+}
+
+func hasSameRoles(a, b *config.Config, unit string) bool {
+	rolesIn := func(c *config.Config) []string { return lists.Map(config.ServicesOf(c.Services, unit), config.Service.Role) }
+
+	return slices.Equal(rolesIn(a), rolesIn(b))
+}
+
+// question has what a task needs to ask the nodes about the units.
+type question struct {
+	loaded     loadedConfigs
+	cluster    *roster.Cluster
+	generation uint64
+	nodes      []levels.NodeID
+	units      []string
+}
+
+func (f *Feature) newQuestion(cluster *roster.Cluster, nodes []levels.NodeID, units []string) question {
+	return question{loaded: f.loaded.with(f.Config()), cluster: cluster, generation: f.files.generation(), nodes: nodes, units: units}
+}
+
 // askOthers reports whether the sync must wait for other nodes. Their answers then request it, or set the time of the next attempt.
 func (m *memberSyncPart) askOthers() bool {
 	c := m.Config()
 	role := m.View.Role
-	own := lists.Filter(config.ChangedServices(nil, c.Services), func(unit string) bool { return hasRole(c, unit, role) })
+	own := unitsOf(c, role)
 	if len(own) == 0 || c.ClusterOfOne() || !m.Levels.HasNewMembers() {
 		return false
 	}
 	cluster := m.Roster.Cluster()
-	generation := m.files.generation()
-	loaded := m.loaded
+	question := m.newQuestion(cluster, cluster.Others((*roster.Node).MayAnswer), own)
 	m.isAsking = true
 	m.Tasks.Run(resync.Timeout, func(ctx context.Context) tasks.Result {
-		found, err := m.findUnstopped(ctx, loaded, cluster, generation, own)
+		found, err := m.findUnstopped(ctx, question)
 
 		return func() {
 			m.isAsking = false
@@ -116,24 +135,22 @@ func (m *memberSyncPart) askOthers() bool {
 	return true
 }
 
-// findUnstopped returns one of the services that do not run here yet, and that a reachable node of another role has not stopped.
-func (f *Feature) findUnstopped(
-	ctx context.Context, loaded loadedConfigs, cluster *roster.Cluster, generation uint64, own []string,
-) (awaitedStop, error) {
-	c := loaded[0]
-	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(c), own)
+// findUnstopped returns one of the services that do not run here yet, and that one of the nodes with another role has not stopped.
+func (f *Feature) findUnstopped(ctx context.Context, q question) (awaitedStop, error) {
+	c := q.loaded[0]
+	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(c), q.units)
 	if err != nil {
 		return awaitedStop{}, err
 	}
-	for _, node := range cluster.Others((*roster.Node).MayAnswer) {
-		other := cluster.Find(node)
-		units := lists.Filter(own, func(unit string) bool { return !states[unit].IsActive && !hasRole(c, unit, other.Role) })
+	for _, node := range q.nodes {
+		other := q.cluster.Find(node)
+		units := lists.Filter(q.units, func(unit string) bool { return !states[unit].IsActive && !hasRole(c, unit, other.Role) })
 		if len(units) == 0 {
 			continue
 		}
-		running, isKnown := f.askUnstopped(ctx, node, unstoppedRequest{Hash: c.Hash, Units: units}, generation)
+		running, isKnown := f.askUnstopped(ctx, node, unstoppedRequest{Hash: c.Hash, Units: units}, q.generation)
 		if !isKnown {
-			running = lists.Without(units, func(unit string) bool { return loaded.keepsRoles(unit, other.ConfigHash) })
+			running = lists.Without(units, func(unit string) bool { return q.loaded.keepsRoles(unit, other.ConfigHash) })
 		}
 		if len(running) > 0 {
 			return awaitedStop{unit: peer.Clean(running[0]), node: node}, nil

@@ -19,7 +19,6 @@ type memberSyncPart struct {
 	// isAsking reports that the sync waits for the answers of the other nodes, see handover.go.
 	isAsking    bool
 	awaitedStop awaitedStop
-	loaded      loadedConfigs
 }
 
 func (m *memberSyncPart) noteMembers(found *resync.Query) {
@@ -37,7 +36,6 @@ func (m *memberSyncPart) deadline() levels.Instant {
 
 // follow requests a sync if one is due and the machine has received all events.
 func (m *memberSyncPart) follow(now levels.Instant) {
-	m.loaded = m.loaded.with(m.Config())
 	if len(m.Queue) > 0 {
 		return
 	}

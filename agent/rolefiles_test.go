@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/resync"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/machine"
 )
@@ -126,7 +125,7 @@ func TestMissingRoleFilesReturn(t *testing.T) {
 		if w.heldRoles() != "master" || w.reloads != 0 {
 			t.Errorf("later the files %q and %d reloads, want that of the master again and none", w.heldRoles(), w.reloads)
 		}
-		if _, _, err := r.agent.Operation(t.Context(), machine.OperationRequested{Kind: levels.OperationDisqualify, By: "test", Force: true}); err != nil && !errors.Is(err, tasks.ErrStopped) {
+		if _, _, err := r.agent.Operation(t.Context(), machine.OperationRequested{Kind: levels.OperationDisqualify, By: "test", Force: true}); err != nil && !errors.Is(err, levels.ErrAgentStops) {
 			t.Fatal(err)
 		}
 		w.waitStatus("locked", func(s *levels.Status) bool { return s.Role == levels.RoleOffline && s.Run == nil })

@@ -17,7 +17,6 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/features/fencing"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
@@ -437,7 +436,7 @@ func (t *testEnv) register(client levels.ClientID, c *component, positions ...st
 			if err == nil || errors.Is(err, levels.ErrAlreadyRegistered) {
 				break
 			}
-			if !errors.Is(err, tasks.ErrStopped) {
+			if !errors.Is(err, levels.ErrAgentStops) {
 				t.t.Fatalf("register %s at %s: %v", c.name, position, err)
 			}
 			time.Sleep(10 * time.Millisecond)

@@ -68,6 +68,7 @@ func errorNames() []errorName {
 		{levels.ErrNotHeld, names.ErrorPrefix + "NotHeld"},
 		{ErrTimeout, standardErrors + "Timeout"},
 		{levels.ErrUnknownOutcome, standardErrors + "Timeout"}, // before ErrTryAgain, which it also wraps
+		{levels.ErrAgentStops, standardErrors + "Timeout"},
 		{levels.ErrTryAgain, names.ErrorPrefix + "TryAgain"},
 		{levels.ErrBusy, names.ErrorPrefix + "Busy"},
 		{context.DeadlineExceeded, standardErrors + "Timeout"},

@@ -3,6 +3,7 @@ package dbusapi
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 
 	"github.com/godbus/dbus/v5"
@@ -41,6 +42,34 @@ func TestDoneSurvivesAgentRestart(t *testing.T) {
 	}
 	if got.ctx.Err() == nil {
 		t.Error("the context of an answered invocation has not ended")
+	}
+}
+
+// TestDoneIsRepeatedAfterAStoppingAgent answers while the agent still has its bus name, and its loop has ended.
+func TestDoneIsRepeatedAfterAStoppingAgent(t *testing.T) {
+	bus, server := start(t)
+	client := bus.client(t)
+	calls := make(chan receivedCall, 1)
+	register(t, client, calls)
+	agent := server.agent
+	tag := agent.invoke("naming")
+	receive(t, "the invocation", calls)
+	agent.mu.Lock()
+	agent.fail["Done"] = levels.ErrAgentStops
+	agent.mu.Unlock()
+	var attempts atomic.Int32
+	agent.setHook(func(call string, _ any) {
+		agent.mu.Lock()
+		defer agent.mu.Unlock()
+		if call == "Done" && attempts.Add(1) == 2 {
+			delete(agent.fail, "Done")
+		}
+	})
+	if err := client.Done(testContext(t), tag, nil); err != nil {
+		t.Fatal(err)
+	}
+	if done := receive(t, "Done", agent.done); done.Tag != tag || !done.OK {
+		t.Fatalf("done is %+v", done)
 	}
 }
 

@@ -24,6 +24,8 @@ var (
 	ErrNotHeld = errors.New("not held")
 	// ErrTryAgain means that the agent cannot answer yet; the same request may succeed later.
 	ErrTryAgain = errors.New("try again")
+	// ErrAgentStops means that the agent has stopped before it could answer. It may have carried out the request.
+	ErrAgentStops = errors.New("the agent is stopping; ask again when it is back")
 	// ErrUnknownOutcome: a change of the cluster state may or may not take effect. Check the state before repeating it.
 	ErrUnknownOutcome = errors.New("it is not known whether the change has taken effect")
 	// ErrNoSuchNode means that the node table has no node of that name.

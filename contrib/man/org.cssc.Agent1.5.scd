@@ -777,7 +777,7 @@ Short names have the prefix _org.freedesktop.DBus.Error_.
 	The call requires authentication; repeat it with the flag that allows interaction.
 
 *Timeout*
-	The agent, or a quorum for a change of the cluster state, did not answer in time; the request may have been carried out. *NoReply* from the bus means the same.
+	The agent, or a quorum for a change of the cluster state, did not answer in time, or the agent is stopping; the request may have been carried out. *NoReply* from the bus means the same.
 
 *ServiceUnknown*, *NameHasNoOwner*
 	From the bus: the agent is not running. A call does not start it.

@@ -67,7 +67,7 @@ func (c *Core) Ask(ctx context.Context, r Request) (machine.Result, error) {
 	r.Waiters = []chan<- Response{response}
 	select {
 	case <-c.Tasks.Context().Done():
-		return machine.Result{}, tasks.ErrStopped
+		return machine.Result{}, levels.ErrAgentStops
 	case c.Inbox <- r:
 	default:
 		return machine.Result{}, fmt.Errorf("%w: %d requests wait already; ask again", levels.ErrBusy, InboxSize)

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/cssc-ha/cssc/agent/internal/problems"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/wire/peerwire"
 	"github.com/cssc-ha/cssc/levels"
@@ -34,7 +33,7 @@ func errorKinds() []errorKind {
 		{"busy", levels.ErrBusy},
 		{"pending", errPending},
 		{peerwire.KindTryAgain, context.DeadlineExceeded},
-		{peerwire.KindTryAgain, tasks.ErrStopped},
+		{peerwire.KindTryAgain, levels.ErrAgentStops},
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/cssc-ha/cssc/agent/internal/peer"
-	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/agent/store"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
@@ -119,7 +118,7 @@ func (r *Register) update(
 		}
 		lacksNodes := errors.Is(err, errNoQuorum) || errors.Is(err, errNeedsBoth)
 		isFinal := errors.Is(err, ErrOldNodes) || lacksNodes && time.Since(begin) > QuorumTimeout
-		if isFinal && !write.IsInDoubt() || errors.Is(err, tasks.ErrStopped) || !async.Sleep(ctx, PollInterval) {
+		if isFinal && !write.IsInDoubt() || errors.Is(err, levels.ErrAgentStops) || !async.Sleep(ctx, PollInterval) {
 			return agreed.State{}, ExchangeError(err, write.IsInDoubt())
 		}
 	}

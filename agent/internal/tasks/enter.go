@@ -3,12 +3,10 @@ package tasks
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-)
 
-// ErrStopped is the response to requests after the loop has ended.
-var ErrStopped = errors.New("the agent is stopping; ask again when it is back")
+	"github.com/cssc-ha/cssc/levels"
+)
 
 // Entries receives the functions that the loop must run between two batches. It is never closed.
 func (r *Runner) Entries() <-chan func() { return r.entries }
@@ -21,7 +19,7 @@ func (r *Runner) Enter(ctx context.Context, do func()) error {
 	case <-ctx.Done():
 		return fmt.Errorf("wait for the agent: %w", context.Cause(ctx))
 	case <-r.context.Done():
-		return ErrStopped
+		return levels.ErrAgentStops
 	}
 }
 
@@ -64,7 +62,7 @@ func Await[T any](ctx context.Context, r *Runner, reply <-chan T) (result T, err
 	case <-ctx.Done():
 		err = fmt.Errorf("wait for the agent: %w", context.Cause(ctx))
 	case <-r.context.Done():
-		err = ErrStopped
+		err = levels.ErrAgentStops
 	}
 
 	return result, err

@@ -52,8 +52,8 @@ func New(registry *problems.Registry) *Runner {
 	}
 }
 
-// Stop ends the tasks, and makes all that wait for the loop return ErrStopped.
-func (r *Runner) Stop() { r.stop(ErrStopped) }
+// Stop ends the tasks, and makes all that wait for the loop return levels.ErrAgentStops.
+func (r *Runner) Stop() { r.stop(levels.ErrAgentStops) }
 
 // Context ends with the loop.
 func (r *Runner) Context() context.Context { return r.context }

@@ -134,3 +134,28 @@ func TestNewMasterWaitsForNoIdleNode(t *testing.T) {
 		}
 	}, withWeb)
 }
+
+// TestUndoneMoveStartsNothing takes a service away from the master, which still waits for its stop on the spare.
+func TestUndoneMoveStartsNothing(t *testing.T) {
+	const onSpare = webService + "role = \"spare\"\n"
+	for name, tables := range map[string]string{"moved back": onSpare, "removed": ""} {
+		t.Run(name, func(t *testing.T) {
+			runClusterTest(t, func(c *cluster) {
+				c.waitPermits()
+				c.applyWeb(onSpare)
+				spare := c.nodes["n3"]
+				spare.set(func() { spare.stuck = true })
+				defer spare.set(func() { spare.stuck = false })
+				c.applyAs("n1", tableOf("", "n1", "n2", "n3")+webService, levels.ApplyRequest{})
+				time.Sleep(3 * time.Second)
+				master := c.nodes["n1"]
+				master.set(func() { master.memberTime = time.Second }) // the next question is due before it has read its new members
+				c.applyAs("n1", tableOf("", "n1", "n2", "n3")+tables, levels.ApplyRequest{})
+				time.Sleep(5 * time.Second)
+				if events := c.webEvents(); strings.Contains(events, "n1:start") {
+					c.t.Errorf("got %q, want no start on n1", events)
+				}
+			}, withWeb, func(c *cluster) { c.nodes["n1"].addMember("master-last", "other.service") })
+		})
+	}
+}

@@ -82,7 +82,9 @@ func unitsOf(c *config.Config, role levels.Role) []string {
 }
 
 func hasSameRoles(a, b *config.Config, unit string) bool {
-	rolesIn := func(c *config.Config) []string { return lists.Map(config.ServicesOf(c.Services, unit), config.Service.Role) }
+	rolesIn := func(c *config.Config) []string {
+		return lists.Map(config.ServicesOf(c.Services, unit), config.Service.Role)
+	}
 
 	return slices.Equal(rolesIn(a), rolesIn(b))
 }

@@ -29,6 +29,9 @@ func (m *memberSyncPart) deadline() levels.Instant {
 	if m.activation.isStaged || m.activation.previous != nil { // a resource must stop before the one that replaces it starts
 		return timers.Never
 	}
+	if m.files.awaitsUnits { // the members are still those of the last configuration
+		return timers.Never
+	}
 	isAtRest := m.View.Run == nil && m.View.State == levels.StateUp || m.View.Run != nil && m.View.Run.Phase == levels.PhaseHeld
 
 	return timers.If(m.isWanted && !m.isAsking && m.Startup.AcceptsRequests && isAtRest, m.at)

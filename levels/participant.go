@@ -131,6 +131,7 @@ type Member struct {
 	// IsStopping means that an ended unit is still on its way down.
 	IsStopping bool `json:"stopping,omitempty"`
 	// IsRestarting means that its job will leave it running: a restart, or the start into which systemd turns that after the stop.
+	// In the result of a stop, it means that the stop has replaced such a job.
 	IsRestarting bool `json:"restarting,omitempty"`
 	// IsStuck means that a stop has failed because the unit has survived systemd's SIGKILL.
 	IsStuck bool `json:"stuck,omitempty"`

@@ -262,7 +262,7 @@ func (s *session) readEnded(ctx context.Context, units []string) (map[string]*st
 	var ended []levels.Member
 	for _, unit := range sortedUnits(whole) {
 		st := whole[unit]
-		isRestarting := states[unit].jobType == "restart" || states[unit].jobType == "start"
+		isRestarting := states[unit].isRestarting()
 		states[unit] = st
 		if !st.hasEnded() {
 			if s.survivesKill(ctx, st) {
@@ -345,6 +345,9 @@ func (s *session) isInterrupted(ctx context.Context, unit string, st *state) boo
 
 	return value[string](properties, "Type") != "oneshot" || value[bool](properties, "RemainAfterExit")
 }
+
+// isRestarting reports whether the unit's job will leave it running. It needs a summary.
+func (s *state) isRestarting() bool { return s.jobType == "restart" || s.jobType == "start" }
 
 // hasEnded reports whether the unit is inactive and neither a job nor Restart= will start it.
 func (s *state) hasEnded() bool { return s.down() && !strings.Contains(s.subState, "auto-restart") }

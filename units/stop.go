@@ -206,6 +206,7 @@ func (w *stopping) request(ctx context.Context, s *session) error {
 		case w.hasStopped(ctx, s, p.unit, st) && (!w.kill || !s.owesStop(ctx, p.unit, st)):
 			w.finishPart(p, levels.OutcomeAlready, "")
 		default:
+			p.member.IsRestarting = p.member.IsRestarting || st.isRestarting() // the stop replaces that job
 			units = append(units, p.unit)
 		}
 	}

@@ -137,3 +137,20 @@ func TestFailedStopCommandOfAOneshotService(t *testing.T) {
 		}
 	}
 }
+
+func TestStopReportsTheRestartThatItReplaces(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	f.target(TargetUnit(level(1)), map[string]*fakeUnit{
+		"restarted.service": {state: state{activeState: "deactivating"}},
+		"stopped.service":   {state: state{activeState: "deactivating"}},
+	})
+	f.set(func() {
+		f.jobs[1] = &fakeJob{1, "restarted.service", "restart"}
+		f.jobs[2] = &fakeJob{2, "stopped.service", "stop"}
+	})
+	members, err := newDriver(t, f).Stop(limited(t), machine.StopUnits{Units: []string{"restarted.service", "stopped.service"}})
+	if err != nil || len(members) != 2 || !members[0].IsRestarting || members[1].IsRestarting {
+		t.Errorf("got %+v, %v, want that only the first was restarting", members, err)
+	}
+}

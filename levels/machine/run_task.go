@@ -132,6 +132,10 @@ func (m *Machine) finishMember(id levels.TaskID, member levels.Member) (i int, f
 	participant := &m.state.Run.Participants[i]
 	member = m.recovery().noteResult(participant, member)
 	if participant.Stop && (member.Outcome == levels.OutcomeDone || member.Outcome == levels.OutcomeAlready) {
+		if member.IsRestarting && participant.Target == (levels.Target{}) { // the restart was too recent for planReturn to know of it
+			m.tracker().noteRestarting(func(unit string) bool { return unit == member.Unit }, []levels.Member{member})
+			m.callbacks.planReturn(m.tracker().primariesAmong([]string{member.Unit}), m.isLeftDown)
+		}
 		m.callbacks.notePrimaryStopped(member.Unit)
 	}
 	switch {

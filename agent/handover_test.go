@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -156,6 +157,33 @@ func TestUndoneMoveStartsNothing(t *testing.T) {
 					c.t.Errorf("got %q, want no start on n1", events)
 				}
 			}, withWeb, func(c *cluster) { c.nodes["n1"].addMember("master-last", "other.service") })
+		})
+	}
+}
+
+// TestChangeShowsItsStop takes a service away from the spare twice. The second time, its stop hangs.
+func TestChangeShowsItsStop(t *testing.T) {
+	for name, tables := range map[string]string{"moved": webService, "removed": ""} {
+		t.Run(name, func(t *testing.T) {
+			runClusterTest(t, func(c *cluster) {
+				c.waitPermits()
+				c.applyWeb(webService + "role = \"spare\"\n")
+				spare := c.nodes["n3"]
+				isShown := func(s *levels.Status) bool {
+					return slices.ContainsFunc(s.Services, func(v levels.ServiceView) bool {
+						return v.Unit == webUnit && v.State == levels.ServiceStopping
+					})
+				}
+				c.applyWeb(tables)
+				if isShown(spare.agent.Status()) {
+					c.t.Error("the service is shown as stopping after its stop")
+				}
+				c.applyWeb(webService + "role = \"spare\"\n")
+				spare.set(func() { spare.stuck = true })
+				defer spare.set(func() { spare.stuck = false })
+				c.applyAs("n1", tableOf("", "n1", "n2", "n3")+tables, levels.ApplyRequest{})
+				spare.waitStatus("the service is stopping", isShown)
+			}, withWeb)
 		})
 	}
 }

@@ -56,6 +56,8 @@ type Feature struct {
 	calls      calls
 	// loaded has the configurations before the active one.
 	loaded loadedConfigs
+	// stopping are the services that a reload is stopping now.
+	stopping []string
 }
 
 type calls struct {
@@ -87,6 +89,7 @@ func New(h *host.Host, ports Ports) *Feature {
 	h.Add(host.Hooks{Follow: f.memberSync.follow, Deadline: f.memberSync.deadline, Describe: f.memberSync.describe})
 	h.Add(host.Hooks{Follow: f.successor.follow, Deadline: f.successor.deadline, Hold: f.successor.hold})
 	h.Add(host.Hooks{Follow: f.released.follow, Resync: f.released.joinResync})
+	h.Add(host.Hooks{Describe: f.describeStopping})
 	h.Add(host.Hooks{Hold: f.holdMoved, Describe: f.describeMoved})
 	if h.Group == "" {
 		h.Add(host.Hooks{Start: func() { f.publishAgreed(0) }, Follow: f.publishAgreed})

@@ -44,7 +44,7 @@ func (f *Feature) stopServices(ctx context.Context, now, next *config.Config) er
 
 	return configchange.EndDemoted(ctx, f.Host, view, configchange.Ending{Units: units}, func() error {
 		for rank := levels.Last.Rank(); rank >= 0; rank-- {
-			if err := f.stopRemoved(ctx, lists.Union(byRank[rank])); err != nil {
+			if err := f.stopLevel(ctx, lists.Union(byRank[rank])); err != nil {
 				return err
 			}
 		}
@@ -69,5 +69,31 @@ func (f *Feature) noteAwaited(ctx context.Context, changes []configchange.Servic
 func (f *Feature) describeAwaited(report *host.Report) {
 	if report.Found.Has(topicSlowStop) {
 		report.MissingMembers = slices.Concat(report.MissingMembers, f.awaited)
+	}
+}
+
+// stopLevel stops the changed services of one level. The levels no longer count them as members, so the status needs their names.
+func (f *Feature) stopLevel(ctx context.Context, units []string) error {
+	if len(units) == 0 {
+		return nil
+	}
+	f.Tasks.Send(ctx, func() { f.stopping = units })
+	defer f.Tasks.Send(f.Tasks.Context(), func() { f.stopping = nil })
+
+	return f.stopRemoved(ctx, units)
+}
+
+func (f *Feature) describeStopping(report *host.Report) {
+	for _, unit := range f.stopping {
+		service := lists.FindPointer(report.Services, func(s *levels.ServiceView) bool { return s.Unit == unit })
+		entries := config.ServicesOf(f.Config().Services, unit)
+		switch {
+		case service != nil:
+			service.State = levels.ServiceStopping
+		case len(entries) > 0:
+			report.Services = append(report.Services, levels.ServiceView{
+				Name: unit, Kind: levels.ServiceUnit, Unit: unit, Node: report.Node, Target: entries[0].Target, State: levels.ServiceStopping,
+			})
+		}
 	}
 }

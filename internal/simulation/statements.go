@@ -51,7 +51,7 @@ func (o *operator) mustAcceptStatement(m *machine, named levels.NodeID) bool {
 
 	return isFree && !m.hasLease() && !j.ever[database] && s.IsEligible(m.name) && s["no_vote"] != m.name && j.reference().Lists(m.name) &&
 		m.savedRecord().Version > 0 && m.state.vote.Value.Serial > 0 &&
-		(m.hasGoodDisk() || m.servesUnsaved()) && !m.hasStuckWork() && !m.knowsItsRemoval() && !j.knowsOfHeir(m) &&
+		(m.hasGoodDisk() || m.servesUnsaved()) && !m.has(faultNoBus) && !m.hasStuckWork() && !m.knowsItsRemoval() && !j.knowsOfHeir(m) &&
 		o.world.now() > other.offAt+2*j.longestLease+time.Second
 }
 

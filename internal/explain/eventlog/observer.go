@@ -268,7 +268,8 @@ func (o *Observer) followEnd() {
 	status := o.seen.Status
 	isInDoubt := status.OutageCause.Kind == levels.OutageDoubt || status.MayBeServing() // that neither begins nor ends an outage
 	isInterrupted := !status.MasterReady || status.Term != o.servedTerm
-	hasEnded := isInterrupted || !status.IsServing() && !isInDoubt
+	isUnconfirmed := o.endAt != 0 // between the restart of a unit and the first answer to its check, a master reports no outage
+	hasEnded := isInterrupted || !status.IsServing() && (!isInDoubt || isUnconfirmed)
 	if o.isServing && hasEnded {
 		o.isServing = false
 		o.wasCutOff = false

@@ -205,6 +205,10 @@ func TestObserverRecordsEachChangeOnce(t *testing.T) {
 				"10s [outage] outage: n2: web has failed", "14s [serving] n2 serves, after a gap of 4.0s",
 			},
 		},
+		"a restart in place on another master ends no outage until the check passes": {
+			[]steps{at(10, outage("n1: web has failed")), at(11, serves), at(11.1, doubt), at(13), at(14, serves), at(15)},
+			[]string{"10s [outage] outage: n1: web has failed", "14s [serving] n1 serves"},
+		},
 		"a new check is not passing": {
 			[]steps{at(1, master("n2", 2), serves), at(10, doubt), at(11, serves)},
 			[]string{"1s [master] n2 is master (term 2), after n1", "1s [serving] n2 serves, after a gap of under 0.1s"},

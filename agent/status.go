@@ -40,6 +40,7 @@ func (l *loop) nextStatus() *levels.Status {
 func (l *loop) describe() *host.Report {
 	c := l.Config()
 	view := l.Levels.View()
+	l.Role.CorrectMaster(view)
 	shown := l.Roster.Shown(view)
 	report := &host.Report{Found: l.Problems.Clone(), Status: &levels.Status{
 		View: *view, Version: l.Version, ConfigHash: c.Hash, Headless: view.State == levels.StateUp && view.Master == "",

@@ -40,6 +40,16 @@ func (m *Machine) HasRoleToSend() bool {
 	return m.isAllowed && m.isDecided && !m.IsSettled() && (!m.leftovers.isUnknown || m.decision.Lost)
 }
 
+// CorrectMaster replaces the master that a restored view names, if the election has another one. The levels learn of that one only when
+// systemd answers.
+func (m *Machine) CorrectMaster(view *levels.View) {
+	if m.isDecided && !m.followsElection && view.Master != "" && view.Master != m.decision.Master {
+		view.Master = m.decision.Master
+		view.Vice = m.decision.Vice
+		view.MasterReady = false
+	}
+}
+
 // declines reports whether this node must give the master role back.
 func (m *Machine) declines(view *levels.View, blocked Steps) bool {
 	step := Promote

@@ -92,9 +92,23 @@ func (n *network) keepGossip(id levels.NodeID) {
 
 // TestNewMasterWaitsForTheStop gives the spare's service to the master, and changes the master during the spare's stop.
 func TestNewMasterWaitsForTheStop(t *testing.T) {
+	switchOver := func(c *cluster) { c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationSwitchover}) }
 	for name, changeMaster := range map[string]func(*cluster){
-		"switchover":  func(c *cluster) { c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationSwitchover}) },
+		"switchover":  switchOver,
 		"lost master": func(c *cluster) { c.network.isolate("n1") },
+		"restarted agent": func(c *cluster) {
+			c.killAgent("n2")
+			c.lives["n2"] = c.nodes["n2"].startAgent()
+			time.Sleep(2 * testLease)
+			c.network.isolate("n1")
+		},
+		"stopped service": func(c *cluster) {
+			c.applyAs("n1", tableOf("", "n1", "n2", "n3")+webService+"stopped = true\n", levels.ApplyRequest{})
+			time.Sleep(2 * time.Second)
+			c.applyAs("n1", tableOf("", "n1", "n2", "n3")+webService, levels.ApplyRequest{})
+			time.Sleep(2 * time.Second)
+			switchOver(c)
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			runClusterTest(t, func(c *cluster) {

@@ -154,7 +154,6 @@ func (f *Feature) Change(next *config.Config) core.Request {
 	return core.Request{Event: machine.Configured{Config: next.Levels}, Then: func(err error) {
 		if err == nil {
 			f.loaded = f.loaded.with(f.Config())
-			f.successor.noteChange(next)
 			f.ApplyConfig(next)
 			f.files.awaitsUnits = true
 		}

@@ -102,6 +102,12 @@ func TestNewMasterWaitsForTheStop(t *testing.T) {
 			time.Sleep(2 * testLease)
 			c.network.isolate("n1")
 		},
+		"restarted agent of the spare": func(c *cluster) {
+			c.killAgent("n3")
+			c.lives["n3"] = c.nodes["n3"].startAgent()
+			time.Sleep(2 * testLease)
+			switchOver(c)
+		},
 		"stopped service": func(c *cluster) {
 			c.applyAs("n1", tableOf("", "n1", "n2", "n3")+webService+"stopped = true\n", levels.ApplyRequest{})
 			time.Sleep(2 * time.Second)
@@ -120,7 +126,7 @@ func TestNewMasterWaitsForTheStop(t *testing.T) {
 				time.Sleep(2 * time.Second)
 				changeMaster(c)
 				time.Sleep(10 * testLease)
-				if events, why := c.webEvents(), c.nodes["n2"].agent.Status().Why; events != "" || !strings.Contains(why, webUnit) {
+				if events, why := c.webEvents(), c.nodes["n2"].agent.Status().Why; events != "" || !strings.Contains(why, "n3 stop "+webUnit) {
 					c.t.Errorf("got %q and the reason %q while n3 runs the service", events, why)
 				}
 				spare.set(func() {
@@ -148,6 +154,26 @@ func TestNewMasterWaitsForNoIdleNode(t *testing.T) {
 			c.t.Errorf("got %q, want the start on n2", events)
 		}
 	}, withWeb)
+}
+
+// TestNewMasterWaitsForNoSecondCopy switches over while the spare has a file, edited by hand, that runs the master's service there too.
+func TestNewMasterWaitsForNoSecondCopy(t *testing.T) {
+	for name, tables := range map[string]string{"spare": webService + webService + "role = \"spare\"\n", "all": webService + "role = \"all\"\n"} {
+		t.Run(name, func(t *testing.T) {
+			runClusterTest(t, func(c *cluster) {
+				c.waitPermits()
+				c.applyWeb(webService)
+				c.editAndReload("n3", tableOf("", "n1", "n2", "n3")+tables)
+				c.startWeb("n3")
+				time.Sleep(testLease)
+				c.requestOfMaster(machine.OperationRequested{Kind: levels.OperationSwitchover})
+				time.Sleep(4 * testLease)
+				if events := c.webEvents(); !strings.Contains(events, "n2:start") {
+					c.t.Errorf("got %q, want the start on n2", events)
+				}
+			}, withWeb)
+		})
+	}
 }
 
 // TestUndoneMoveStartsNothing takes a service away from the master, which still waits for its stop on the spare.

@@ -101,7 +101,7 @@ func (p *activationPart) hold() mastership.Hold {
 	case p.View.Barred != nil: // the back-off is the reason to show
 	case p.guard.isMissing:
 		hold.Problem = levels.NewProblem(levels.ProblemGuardStopped, levels.TakesNoRole+p.guardUnit()+" does not run")
-	case p.units.isMissing:
+	case p.units.isMissing, p.previous != nil:
 		hold.Problem = levels.NewProblem(levels.ProblemUnitsOutdated, levels.TakesNoRole+"its units are of another configuration")
 	}
 

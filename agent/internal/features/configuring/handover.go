@@ -50,9 +50,10 @@ func (l loadedConfigs) keepsRoles(unit, hash string) bool {
 	return false
 }
 
-// unstoppedRequest asks which of the services a node has yet to stop for the configuration with this hash.
+// unstoppedRequest asks which of the services a node has yet to stop for the configuration with this hash, which gives them to Role.
 type unstoppedRequest struct {
 	Hash  string   `json:"hash"`
+	Role  string   `json:"role"`
 	Units []string `json:"units"`
 }
 
@@ -89,29 +90,28 @@ func hasSameRoles(a, b *config.Config, unit string) bool {
 	return slices.Equal(rolesIn(a), rolesIn(b))
 }
 
-// question has what a task needs to ask the nodes about the units.
+// question has what a task needs to ask the nodes about the services of a role.
 type question struct {
 	loaded     loadedConfigs
 	cluster    *roster.Cluster
 	generation uint64
 	nodes      []levels.NodeID
-	units      []string
+	role       levels.Role
 }
 
-func (f *Feature) newQuestion(cluster *roster.Cluster, nodes []levels.NodeID, units []string) question {
-	return question{loaded: f.loaded.with(f.Config()), cluster: cluster, generation: f.files.generation(), nodes: nodes, units: units}
+func (f *Feature) newQuestion(cluster *roster.Cluster, nodes []levels.NodeID, role levels.Role) question {
+	return question{loaded: f.loaded.with(f.Config()), cluster: cluster, generation: f.files.generation(), nodes: nodes, role: role}
 }
 
 // askOthers reports whether the sync must wait for other nodes. Their answers then request it, or set the time of the next attempt.
 func (m *memberSyncPart) askOthers() bool {
 	c := m.Config()
 	role := m.View.Role
-	own := unitsOf(c, role)
-	if len(own) == 0 || c.ClusterOfOne() || !m.Levels.HasNewMembers() {
+	if len(unitsOf(c, role)) == 0 || c.ClusterOfOne() || !m.Levels.HasNewMembers() {
 		return false
 	}
 	cluster := m.Roster.Cluster()
-	question := m.newQuestion(cluster, cluster.Others((*roster.Node).MayAnswer), own)
+	question := m.newQuestion(cluster, cluster.Others((*roster.Node).MayAnswer), role)
 	m.isAsking = true
 	m.Tasks.Run(resync.Timeout, func(ctx context.Context) tasks.Result {
 		found, err := m.findUnstopped(ctx, question)
@@ -140,17 +140,18 @@ func (m *memberSyncPart) askOthers() bool {
 // findUnstopped returns one of the services that do not run here yet, and that one of the nodes with another role has not stopped.
 func (f *Feature) findUnstopped(ctx context.Context, q question) (awaitedStop, error) {
 	c := q.loaded[0]
-	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(c), q.units)
+	own := unitsOf(c, q.role)
+	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(c), own)
 	if err != nil {
 		return awaitedStop{}, err
 	}
 	for _, node := range q.nodes {
 		other := q.cluster.Find(node)
-		units := lists.Filter(q.units, func(unit string) bool { return !states[unit].IsActive && !hasRole(c, unit, other.Role) })
+		units := lists.Filter(own, func(unit string) bool { return !states[unit].IsActive && !hasRole(c, unit, other.Role) })
 		if len(units) == 0 {
 			continue
 		}
-		running, isKnown := f.askUnstopped(ctx, node, unstoppedRequest{Hash: c.Hash, Units: units}, q.generation)
+		running, isKnown := f.askUnstopped(ctx, node, unstoppedRequest{Hash: c.Hash, Role: q.role.String(), Units: units}, q.generation)
 		if !isKnown {
 			running = lists.Without(units, func(unit string) bool { return q.loaded.keepsRoles(unit, other.ConfigHash) })
 		}
@@ -176,14 +177,21 @@ func (f *Feature) askUnstopped(
 }
 
 // handleUnstopped names no unit once this node has loaded the same configuration. What still runs then is not the result of a change.
+// It also leaves out a unit that its own configuration runs in the role of the sender, because that one is meant to run on both.
 func (f *Feature) handleUnstopped(ctx context.Context, _ levels.NodeID, request unstoppedRequest) (unstoppedResponse, error) {
-	hasLoaded, err := tasks.Get(ctx, f.Tasks, func() bool { return f.Config().Hash == request.Hash && f.activation.previous == nil })
-	if err != nil || hasLoaded {
+	running, err := tasks.Get(ctx, f.Tasks, func() *config.Config { return cmp.Or(f.activation.previous, f.Config()) })
+	if err != nil || running.Hash == request.Hash {
 		return unstoppedResponse{}, err
 	}
 	states, err := f.Units.Port.InspectServices(ctx, activeconfig.Services(f.Config()), request.Units)
+	isShared := func(s config.Service) bool {
+		return !s.Stopped && (s.Role() == request.Role || s.Role() == config.RoleAll)
+	}
+	isUnstopped := func(unit string) bool {
+		return states[unit].IsActive && !slices.ContainsFunc(config.ServicesOf(running.Services, unit), isShared)
+	}
 
-	return unstoppedResponse{Units: lists.Filter(request.Units, func(unit string) bool { return states[unit].IsActive })}, err
+	return unstoppedResponse{Units: lists.Filter(request.Units, isUnstopped)}, err
 }
 
 func (m *memberSyncPart) describe(report *host.Report) {

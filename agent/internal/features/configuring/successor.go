@@ -1,7 +1,6 @@
 package configuring
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/cssc-ha/cssc/agent/config"
@@ -21,7 +20,7 @@ type successorPart struct {
 	// clearedTerm and clearedConfig are those for which no other node runs a service of the master.
 	clearedTerm   levels.Term
 	clearedConfig *config.Config
-	awaitedUnit   string
+	awaited       awaitedStop
 	isAsking      bool
 	at            levels.Instant
 }
@@ -32,7 +31,10 @@ func (s *successorPart) isWaiting() bool {
 
 func (s *successorPart) hold() (hold mastership.Hold) {
 	if s.isWaiting() {
-		hold = mastership.Hold{Blocks: mastership.Start, Wait: "first lets the other nodes stop " + cmp.Or(s.awaitedUnit, "its services")}
+		hold = mastership.Hold{Blocks: mastership.Start, Wait: "first asks the other nodes what they run"}
+		if s.awaited.unit != "" {
+			hold.Wait = "first lets " + string(s.awaited.node) + " stop " + s.awaited.unit + ", which runs there by another configuration"
+		}
 	}
 
 	return hold
@@ -50,21 +52,23 @@ func (s *successorPart) follow(now levels.Instant) {
 	term := s.Role.Decision().Term
 	cluster := s.Roster.Cluster()
 	// An elected node hears all that run, so it need not wait until gossip has given up the former master.
-	behind := cluster.Others(func(n *roster.Node) bool { return n.Answers() && !n.InStep })
+	behind := cluster.Others(func(n *roster.Node) bool {
+		return n.Answers() && (!n.InStep || n.TroubleKind == levels.ProblemUnitsOutdated) // a restarted agent loads first, and then stops
+	})
 	if len(behind) == 0 {
 		s.clearedTerm = term
 		s.clearedConfig = c
 
 		return
 	}
-	question := s.newQuestion(cluster, behind, unitsOf(c, levels.RoleMaster))
+	question := s.newQuestion(cluster, behind, levels.RoleMaster)
 	s.isAsking = true
 	s.Tasks.Run(resync.Timeout, func(ctx context.Context) tasks.Result {
 		found, err := s.findUnstopped(ctx, question)
 
 		return func() {
 			s.isAsking = false
-			s.awaitedUnit = found.unit
+			s.awaited = found
 			if err != nil || found.unit != "" {
 				s.at = s.Clock().Add(askInterval)
 

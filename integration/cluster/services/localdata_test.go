@@ -10,13 +10,13 @@ import (
 )
 
 // storeUnit saves what a client writes into /run/store/in, and closes the file. It saves /run/store/unsaved when it stops. Its log and
-// its PID file are beside the data.
+// its PID file are beside the data. A read finds the end of the pipe if the last client still had it open.
 const storeUnit = `[Service]
 StateDirectory=store
 RuntimeDirectory=store
 WorkingDirectory=/var/lib/store
 ExecStartPre=/usr/bin/mkfifo /run/store/in
-ExecStart=/bin/sh -c 'exec 3>>store.log; echo up >&3; echo 1 >store.pid; while read -r line </run/store/in; do echo $$line >>rows; done'
+ExecStart=/bin/sh -c 'exec 3>>store.log; echo up >&3; echo 1 >store.pid; while :; do read -r row </run/store/in && echo $$row >>rows; done'
 ExecStopPost=-/bin/cp /run/store/unsaved /var/lib/store/dump
 `
 
@@ -146,7 +146,8 @@ func TestAvailablePairWaitsForItsData(t *testing.T) {
 func TestUsersFileCountsOnlyForShortChildren(t *testing.T) {
 	t.Parallel()
 	const server = `sleep infinity & worker=$!
-while read -r request </run/server/in; do
+while :; do
+	read -r request </run/server/in || continue
 	case $request in
 	reload) kill $worker; wait $worker; sleep infinity & worker=$! ;;
 	save) setpriv --reuid 4711 sh -c 'echo 1 >/var/mail/drop/saved' ;;
@@ -186,7 +187,7 @@ func TestEachWayOfWritingIsSeen(t *testing.T) {
 		mkfifo -m 666 /run/image /run/mail /run/volume
 		systemctl daemon-reload`
 	onRequest := func(shell, name, command string) string {
-		return "ExecStart=" + shell + " -c 'while read -r x </run/" + name + "; do " + command + "; done'\n"
+		return "ExecStart=" + shell + " -c 'while :; do read -r x </run/" + name + " || continue; " + command + "; done'\n"
 	}
 	const deliver = `/usr/local/bin/mailer -pc "setpriv --reuid 4712 cp /etc/hostname /var/mail/drop/bob"`
 	services := map[string]string{

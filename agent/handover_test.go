@@ -108,6 +108,13 @@ func TestNewMasterWaitsForTheStop(t *testing.T) {
 			time.Sleep(2 * testLease)
 			switchOver(c)
 		},
+		"restarted agent of a spare with another problem": func(c *cluster) {
+			c.killAgent("n3")
+			c.lives["n3"] = c.nodes["n3"].startAgent()
+			c.nodes["n3"].stopGuard(true)
+			time.Sleep(2 * testLease)
+			switchOver(c)
+		},
 		"stopped service": func(c *cluster) {
 			c.applyAs("n1", tableOf("", "n1", "n2", "n3")+webService+"stopped = true\n", levels.ApplyRequest{})
 			time.Sleep(2 * time.Second)

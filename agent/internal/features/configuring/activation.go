@@ -92,6 +92,15 @@ func (p *activationPart) savePrevious(replaced *config.Config) {
 	_ = p.ports.Store.SavePreviousConfig(p.Outgoing.Load())
 }
 
+// running returns the configuration whose units may run. A restarted agent loads the next one first, and then stops them.
+func (p *activationPart) running() *config.Config { return cmp.Or(p.previous, p.Config()) }
+
+// gossip shows the configuration as in a reload, which activates the next one after the stops. So a new master asks this node what it runs.
+func (p *activationPart) gossip(state *levels.GossipState) {
+	state.ConfigHash = p.running().Hash
+	state.Fingerprint = p.running().Fingerprint
+}
+
 func (p *activationPart) hold() mastership.Hold {
 	hold := install.Prerequisites{
 		HasUnits: p.units.isMet, HasGuard: p.guard.isMet || !activeconfig.NeedsGuard(p.Config()),

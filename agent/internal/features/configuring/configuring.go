@@ -82,7 +82,9 @@ func New(h *host.Host, ports Ports) *Feature {
 	h.Add(host.Hooks{
 		Follow: f.files.follow, Deadline: f.files.deadline, Hold: f.files.hold, Describe: f.files.describe, Gossip: f.files.gossip,
 	})
-	h.Add(host.Hooks{Follow: f.dropUnlisted, Hold: f.activation.hold, Resync: f.joinResync, Describe: f.describeAwaited})
+	h.Add(host.Hooks{
+		Follow: f.dropUnlisted, Hold: f.activation.hold, Resync: f.joinResync, Describe: f.describeAwaited, Gossip: f.activation.gossip,
+	})
 	h.Add(host.Hooks{Follow: f.adoption.follow, Deadline: f.adoption.deadline})
 	h.Add(host.Hooks{Follow: f.catchUp.follow, Deadline: f.catchUp.deadline})
 	h.Add(host.Hooks{Follow: f.rollout.noteFailures})

@@ -52,9 +52,7 @@ func (s *successorPart) follow(now levels.Instant) {
 	term := s.Role.Decision().Term
 	cluster := s.Roster.Cluster()
 	// An elected node hears all that run, so it need not wait until gossip has given up the former master.
-	behind := cluster.Others(func(n *roster.Node) bool {
-		return n.Answers() && (!n.InStep || n.TroubleKind == levels.ProblemUnitsOutdated) // a restarted agent loads first, and then stops
-	})
+	behind := cluster.Others(func(n *roster.Node) bool { return n.Answers() && !n.InStep })
 	if len(behind) == 0 {
 		s.clearedTerm = term
 		s.clearedConfig = c

@@ -269,7 +269,7 @@ func (j *judge) couldStop(other, m *machine) bool {
 	}
 
 	return !j.hasSeen(other, "wiped") && (canFence || other.talksTo(m) && m.settings().Lists(other.name)) ||
-		j.always["watchdog"] && j.always["require_stopped"] && !j.ever[faultWatchdogFails] && len(j.voters()) > 2
+		j.always["watchdog"] && j.always["require_stopped"] && j.isHolderRecorded && !j.ever[faultWatchdogFails] && len(j.voters()) > 2
 }
 
 // helpless returns a service that is down, and that an operator could bring back on a healthy node. It is empty if there is none.

@@ -99,6 +99,8 @@ type findings struct {
 	isSingleFault bool
 	// isHandingOver reports the same of a switchover. isHandoverFault reports that the last step is a fault that has followed one.
 	isHandingOver, isHandoverFault bool
+	// isHolderRecorded reports that a master has started a unit. Only its record tells the next one that a watchdog was armed.
+	isHolderRecorded bool
 }
 
 // nodeRecord is what the judge remembers about a machine.

@@ -41,6 +41,7 @@ func (j *judge) noteStart(u *unit) {
 		j.fail(InvariantObeyed, "stopped-stand-in", m, "starts %s although a script has stopped keepalived", u.name)
 	}
 	j.checkExclusion()
+	j.isHolderRecorded = true
 	for i := range j.nodes {
 		j.nodes[i].mayBeHolder = i == m.index || m.settings()["nodes"] == m.name // a cluster of one records no holder
 	}

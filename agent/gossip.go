@@ -68,11 +68,12 @@ func (l *loop) callPeer(ctx context.Context, node levels.NodeID, request []byte)
 
 // publishState publishes the gossip state of this node if it has changed.
 func (l *loop) publishState() {
+	c := l.Config()
 	view := l.View
 	problem := l.Role.Reason()
 	state := levels.GossipState{
 		Node: view.Node, State: view.State, Role: view.Role, Term: view.Term, Reached: view.Reached, InitStarted: view.ReachedAny,
-		Qualified: view.Qualified, Version: l.Version, Incarnation: l.Incarnation,
+		Qualified: view.Qualified, ConfigHash: c.Hash, Fingerprint: c.Fingerprint, Version: l.Version, Incarnation: l.Incarnation,
 		RunningLevel: runningLevel(view), Problem: problem.Text, ProblemKind: problem.Kind, InBackoff: view.Barred != nil,
 		StillServing: len(l.Role.StillRunning()) > 0, Faults: levels.PackFaults(view.Faults), Standing: view.Recovery.Standing,
 	}

@@ -149,6 +149,25 @@ func TestNewMasterWaitsForTheStop(t *testing.T) {
 	}
 }
 
+// TestStopAfterARestartIsNoDrift restarts the agent of the spare, which has the same file as the others, and still stops a service.
+func TestStopAfterARestartIsNoDrift(t *testing.T) {
+	runClusterTest(t, func(c *cluster) {
+		c.waitPermits()
+		c.applyWeb(webService + "role = \"spare\"\n")
+		spare := c.nodes["n3"]
+		spare.set(func() { spare.stuck = true })
+		defer spare.set(func() { spare.stuck = false })
+		c.applyAs("n1", tableOf("", "n1", "n2", "n3"), levels.ApplyRequest{})
+		time.Sleep(2 * time.Second)
+		c.killAgent("n3")
+		c.lives["n3"] = spare.startAgent()
+		time.Sleep(2 * testLease)
+		if node := c.nodes["n1"].agent.Status().Nodes[2]; !node.InStep || node.Problem.Kind != levels.ProblemUnitsOutdated {
+			c.t.Errorf("got in step %v and the problem %q, want only the outdated units", node.InStep, node.Problem.Text)
+		}
+	}, withWeb)
+}
+
 // TestNewMasterWaitsForNoIdleNode loses the master while gossip says that the spare lacks a new service, which it does not run.
 func TestNewMasterWaitsForNoIdleNode(t *testing.T) {
 	runClusterTest(t, func(c *cluster) {

@@ -92,13 +92,12 @@ func (p *activationPart) savePrevious(replaced *config.Config) {
 	_ = p.ports.Store.SavePreviousConfig(p.Outgoing.Load())
 }
 
-// running returns the configuration whose units may run. A restarted agent loads the next one first, and then stops them.
-func (p *activationPart) running() *config.Config { return cmp.Or(p.previous, p.Config()) }
-
-// gossip shows the configuration as in a reload, which activates the next one after the stops. So a new master asks this node what it runs.
+// gossip shows the configuration as unknown while a restarted agent stops the units of the previous one, so a new master asks what runs
+// here. The previous hash would make the other nodes advise an apply, although their files may be equal.
 func (p *activationPart) gossip(state *levels.GossipState) {
-	state.ConfigHash = p.running().Hash
-	state.Fingerprint = p.running().Fingerprint
+	if p.previous != nil {
+		state.ConfigHash = ""
+	}
 }
 
 func (p *activationPart) hold() mastership.Hold {

@@ -179,7 +179,7 @@ func (f *Feature) askUnstopped(
 // handleUnstopped names no unit once this node has loaded the same configuration. What still runs then is not the result of a change.
 // It also leaves out a unit that its own configuration runs in the role of the sender, because that one is meant to run on both.
 func (f *Feature) handleUnstopped(ctx context.Context, _ levels.NodeID, request unstoppedRequest) (unstoppedResponse, error) {
-	running, err := tasks.Get(ctx, f.Tasks, f.activation.running)
+	running, err := tasks.Get(ctx, f.Tasks, func() *config.Config { return cmp.Or(f.activation.previous, f.Config()) })
 	if err != nil || running.Hash == request.Hash {
 		return unstoppedResponse{}, err
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // successorPart is the wait of handover.go on a node that is elected, whose promote would start the services at once. It asks each node
-// that has another configuration, so it need not remember which change has moved a service.
+// that has another configuration or an unknown one, so it need not remember which change has moved a service.
 type successorPart struct {
 	*Feature
 
@@ -52,7 +52,7 @@ func (s *successorPart) follow(now levels.Instant) {
 	term := s.Role.Decision().Term
 	cluster := s.Roster.Cluster()
 	// An elected node hears all that run, so it need not wait until gossip has given up the former master.
-	behind := cluster.Others(func(n *roster.Node) bool { return n.Answers() && !n.InStep })
+	behind := cluster.Others(func(n *roster.Node) bool { return n.Answers() && n.ConfigHash != c.Hash })
 	if len(behind) == 0 {
 		s.clearedTerm = term
 		s.clearedConfig = c

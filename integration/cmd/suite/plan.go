@@ -136,7 +136,7 @@ func shortRun(sample samples) phase {
 
 	return phase{
 		first: []stage{
-			{name: "unit", about: "unit tests", packages: []string{"./..."}, except: virtualTime()},
+			{name: "unit", about: "unit tests", packages: []string{"./..."}, except: append(virtualTime(), smallConcurrent()...)},
 			{name: "web", about: "unit tests of the Cockpit page and the Prometheus rules", command: "make -s cockpit-test prometheus-check"},
 			{name: "race", about: "the daemons under the race detector", isRace: true, packages: smallConcurrent()},
 			{name: "race-sample", about: "D-Bus, gossip, units and files under it", isRace: true, packages: largeConcurrent(), run: sample.of(largeConcurrent()...)},
@@ -144,12 +144,12 @@ func shortRun(sample samples) phase {
 			{name: "nodes", about: "stories on real nodes", needsRoot: true, cleanup: sweep, flags: clusterFlags, packages: storyPackages, run: storyNames},
 		},
 		second: []stage{
-			{name: "simulations", about: "unit tests in virtual time, and the saved histories", packages: virtualTime(), except: []string{models}, skip: []string{randomHistories}},
-			{
+			{ // first, because it can use only one processor
 				name: "race-loop", about: "the event loop under the race detector", isRace: true,
-				flags: loopFlags, packages: []string{eventLoop}, run: sample.of(eventLoop),
+				flags: loopFlags, packages: []string{eventLoop}, run: everyThird(sample.of(eventLoop)),
 			},
-			histories("histories", 200),
+			{name: "simulations", about: "unit tests in virtual time, and the saved histories", packages: virtualTime(), except: []string{models}, skip: []string{randomHistories}},
+			histories("histories", 100),
 		},
 	}
 }

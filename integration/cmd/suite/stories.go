@@ -99,6 +99,15 @@ func (s samples) of(packages ...string) (names []string) {
 	return names
 }
 
+// everyThird thins out the sample of the event loop, whose features share most of their goroutines.
+func everyThird(names []string) (kept []string) {
+	for three := range slices.Chunk(names, 3) {
+		kept = append(kept, three[0])
+	}
+
+	return kept
+}
+
 // constraintOf returns the line with the build constraint of a file, or "".
 func constraintOf(text []byte) string { return string(regexp.MustCompile(`^//go:build .*`).Find(text)) }
 

@@ -51,10 +51,12 @@ func (m *Machine) KillMargin() time.Duration { return m.schedule().killMargin }
 // ceaseAt returns when the master ceases unless a quorum answers.
 func (m *Machine) ceaseAt() Instant { return m.lease.Until.Add(-m.schedule().ceaseMargin) }
 
-// answerDeadline is ceaseAt, except after a stall. The voters were not asked then, so their silence means nothing. They get one interval
-// to answer, but at most half of the time that the services have left. Neither the kill nor the end of the lease moves.
+// answerDeadline is ceaseAt, except after a stall or a restart. The voters were not asked then, so their silence means nothing. They get
+// one interval to answer, but at most half of the time that the services have left. Neither the kill nor the end of the lease moves.
 func (m *Machine) answerDeadline() Instant {
-	return max(m.ceaseAt(), m.wokeAt.Add(min(m.schedule().renewEvery, m.killAt().Sub(m.wokeAt)/2)))
+	back := max(m.wokeAt, m.resumedAt)
+
+	return max(m.ceaseAt(), back.Add(min(m.schedule().renewEvery, m.killAt().Sub(back)/2)))
 }
 
 // killAt returns when the remaining services are killed.

@@ -1,6 +1,7 @@
 package election_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -102,6 +103,49 @@ func TestStalledMasterAsksBeforeItCeases(t *testing.T) {
 			if c.line(line); strings.Contains(c.out.String(), "role lost") {
 				t.Fatalf("n1 has lost its role\n%s", c.out.String())
 			}
+		}
+	}
+}
+
+// Goal: the same for an agent that is down for that time, and for a stall right after its start.
+func TestRestartedMasterAsksBeforeItCeases(t *testing.T) {
+	t.Parallel()
+	for _, lines := range [][]string{
+		{"kill n1", "run 1300ms", "start n1"},
+		{"kill n1", "run 200ms", "start n1", "pause n1", "run 1100ms", "wake n1"},
+	} {
+		c := formedCluster(t, "2s")
+		for gap := 10 * time.Millisecond; gap < time.Second; gap += 30 * time.Millisecond {
+			for _, line := range slices.Concat(lines, []string{"run " + gap.String()}) {
+				if c.line(line); strings.Contains(c.out.String(), "role lost") {
+					t.Fatalf("after %q, n1 has lost its role\n%s", lines, c.out.String())
+				}
+			}
+		}
+	}
+}
+
+// Goal: restarts of a master that is cut off move neither the kill nor the end of its lease, and each takes at most half of what is left.
+// Method: the times count from the last answered renewal. The kill is at 1780 ms.
+func TestRestartedMasterCeasesInTime(t *testing.T) {
+	t.Parallel()
+	for starts, want := range map[string]string{
+		"300ms": "1.2s", "1100ms": "1.35s", "1580ms": "1.68s", "1800ms": "1.8s", "1100ms 1300ms 1500ms 1600ms": "1.69s",
+	} {
+		c := formedCluster(t, "2s")
+		c.line("cut n1")
+		n := c.nodes["n1"]
+		lease := n.machine.Lease()
+		for start := range strings.FieldsSeq(starts) {
+			c.line("kill n1")
+			c.line("run " + lease.From.Add(parseTime(t, start)).Sub(n.reading(c.now)).String())
+			c.line("start n1")
+		}
+		if until := n.machine.Lease().Until; until > lease.Until {
+			t.Errorf("with starts at %q, the lease has grown by %v", starts, until.Sub(lease.Until))
+		}
+		if c.line("run 2s"); !strings.Contains(c.out.String(), "no majority has answered for "+want) {
+			t.Errorf("with starts at %q, n1 has not ceased after %s\n%s", starts, want, c.out.String())
 		}
 	}
 }

@@ -35,7 +35,7 @@ func (m *Machine) maintainAttendance() {
 func (m *Machine) trialEnd() Instant { return m.since.Add(m.config.Lease / 2) }
 
 func (m *Machine) isOnTrial() bool {
-	return m.vacancy.attendedUntil != 0 && m.isResumed && m.now < m.trialEnd()
+	return m.vacancy.attendedUntil != 0 && m.resumedAt != 0 && m.now < m.trialEnd()
 }
 
 // attendanceDue returns when a new agent must postpone the guard or give up, or Forever. If the guard came first, the owner would take its

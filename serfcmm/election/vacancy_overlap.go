@@ -52,7 +52,7 @@ func (m *Machine) noteLoss() {
 	if twin := m.Twin(); twin != "" && !m.isCaretaker {
 		until := min(m.now, m.lease.Until, m.AttendedUntil())
 		m.vacancy.alone = Overlap{From: max(m.since, m.answers[twin].from.Add(m.config.Lease)), Until: until}
-		m.vacancy.isAloneLonger = m.isResumed && m.answers[twin].from == 0
+		m.vacancy.isAloneLonger = m.resumedAt != 0 && m.answers[twin].from == 0
 	}
 }
 

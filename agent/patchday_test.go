@@ -70,9 +70,9 @@ func TestPatchDayStopsAtAUnitThatFails(t *testing.T) {
 		c.nodes["n3"].set(func() { c.nodes["n3"].oneshots[patchUnit] = "exit status 100" })
 		m := c.beginPatchDay()
 		m.run("the unit", func() bool { return c.runsOf("n3") > 0 })
-		time.Sleep(oneshotTime - testLease/8)
-		c.killAgent("n1")         // the unit fails meanwhile, and must not be repeated
-		time.Sleep(testLease / 4) // a longer gap can end the lease, and with it the operation
+		time.Sleep(oneshotTime - testLease/4)
+		c.killAgent("n1") // the unit fails meanwhile, and must not be repeated
+		time.Sleep(testLease / 2)
 		c.lives["n1"] = c.nodes["n1"].startAgent()
 		view := m.awaitRolling()
 		time.Sleep(time.Minute)

@@ -147,8 +147,11 @@ func (j *judge) hindersRecord(s *system) bool {
 		return j.node(m).lostMajorityAt+j.calmTime() > j.world.now() && !s.isStopping
 	}
 	isUnheard := settings.Has("available") && j.world.find(func(other *machine) bool { return other != m && other.worksWith(m) }) == nil
+	// The master of a pair with fence devices has the majority alone, but its successor takes over with what it has last received.
+	isCutOff := settings["two_node"] == "fence" &&
+		j.world.find(func(other *machine) bool { return other != m && other.isRunning() && !other.worksWith(m) }) != nil
 
-	return s.process != nil && (!j.hasMajority(m) || isUnheard)
+	return s.process != nil && (!j.hasMajority(m) || isUnheard || isCutOff)
 }
 
 // followHolders forgets where the files were, when a master has had the time to record that they no longer count or are its own.

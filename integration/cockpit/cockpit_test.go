@@ -157,9 +157,9 @@ func (b *browser) login(t *testing.T, node *lab.Node, user string) *tab {
 	node.Run(t, "sh", "-ec", `: >/etc/cockpit/disallowed-users; id "$1" || useradd "$1"; echo "$1:lab" | chpasswd`, "-", user)
 	p := &tab{b, user + "@" + node.Name}
 	p.run(t, `await page.goto(args[0]);
-		await page.getByLabel("User name").fill(args[1]);
-		await page.getByLabel("Password", {exact: true}).fill("lab");
-		await page.getByRole("button", {name: "Log in"}).click()`, "https://"+node.Address+":9090/cssc", user)
+		await page.locator("#login-user-input").fill(args[1]);
+		await page.locator("#login-password-input").fill("lab");
+		await page.locator("#login-button").click()`, "https://"+node.Address+":9090/cssc", user)
 
 	return p
 }

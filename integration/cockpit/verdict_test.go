@@ -229,6 +229,7 @@ func (s verdictScene) checkFailedSwitchover(t *testing.T) {
 func (s verdictScene) checkCallbacks(t *testing.T) {
 	s.n2.Run(t, "cssc", "service", "add", "replica", "--role", "master,vice")
 	s.see(t, "#services tr", "^replicacallback.*registered.*registered")
+	s.see(t, "#services tr", `^replica\.service(?!.*not here)`) // the page may have read a node before that one had the service
 	s.requireNow(t, "#services", "not here", false)
 	if n := s.run(t, `return String(await app.locator("#services tr", {hasText: "replica"}).count())`); n != "2" {
 		t.Errorf("a unit of two roles with three callbacks has %s rows, want 2", n)
@@ -248,9 +249,9 @@ func (s verdictScene) checkLostNode(t *testing.T) {
 }
 
 func (s verdictScene) checkGerman(t *testing.T) {
-	german := s.login(t, s.n2, "guest")
-	german.see(t, "#nodes", "Node")
-	german.run(t, `await page.context().addCookies([{name: "CockpitLang", value: "de", url: new URL(page.url()).origin}]); await page.reload()`)
+	german := &tab{s.browser, "guest@" + s.n2.Name}
+	german.run(t, `await page.context().addCookies([{name: "CockpitLang", value: "de", url: args[0]}])`, "https://"+s.n2.Address+":9090")
+	s.login(t, s.n2, "guest")
 	german.see(t, "#nodes tr", "Masteraktiv")
 	german.see(t, "#services tr", "^front.service.*✓ läuft")
 	german.run(t, `await page.close()`)

@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
@@ -244,7 +245,9 @@ func (j *judge) misreportsFiles(m *machine, status *levels.Status) bool {
 	if !m.isMaster() || !j.initial.Has("files") || j.hindersRecord(m.system) {
 		return false
 	}
-	isNamed := slices.ContainsFunc(diagnose.Attention(status), func(p levels.Problem) bool { return p.Kind == levels.ProblemLocalData })
+	isNamed := slices.ContainsFunc(diagnose.Attention(status), func(p levels.Problem) bool {
+		return p.Kind == levels.ProblemLocalData && !j.namesOptionalFile(p)
+	})
 	isOwed := func(f *localFiles) bool {
 		return f.service != history.Exporter && f.owed != nil && f.owed.isDue() && f.owed.epoch == j.ledger.epoch
 	}
@@ -257,6 +260,15 @@ func (j *judge) misreportsFiles(m *machine, status *levels.Status) bool {
 	}
 
 	return slices.ContainsFunc(j.files, isOwed)
+}
+
+// namesOptionalFile reports whether a problem truly says that the optional service has left a file on a machine.
+func (j *judge) namesOptionalFile(problem levels.Problem) bool {
+	files := j.filesOf(history.Exporter)
+
+	return files != nil && problem.Unit == unitOf(history.Exporter) && slices.ContainsFunc(files.holders, func(holder *machine) bool {
+		return holder == nil || strings.Contains(problem.Text, " on "+holder.name+" just before a failover")
+	})
 }
 
 // lacksOptional reports whether a master does not run the optional service, although no other machine has files of it.

@@ -31,7 +31,7 @@ const (
 	ProblemUnitStopped    ProblemKind = "unit-stopped"    // a unit was stopped, but not by the agent
 	ProblemServiceStopped ProblemKind = "service-stopped" // a service is stopped on all nodes by "cssc service stop"
 	ProblemNotInSync      ProblemKind = "not-in-sync"     // the node is outside an in-sync set, so it is not promoted
-	ProblemLocalData      ProblemKind = "local-data"      // a service has written files on one node, so no other node takes over
+	ProblemLocalData      ProblemKind = "local-data"      // a service has written files that only one node has
 	ProblemDataUnseen     ProblemKind = "data-unseen"     // the master cannot observe which files its services write
 	ProblemReplicaUnfit   ProblemKind = "replica-unfit"   // a replicated service reports an obstacle on the node
 	ProblemSetStalled     ProblemKind = "insync-stalled"  // no majority saves a change of an in-sync set, so writes may wait

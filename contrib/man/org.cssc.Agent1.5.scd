@@ -655,7 +655,7 @@ insync-stalled      warning  no majority saves a change of an in-sync set, so wr
 keys-differ         warning  another host uses different keys
 keys-incomplete     warning  a change of keys has not reached all nodes
 leftover-units      error    units of an ended mastership could not be stopped
-local-data          error    a service has written files on one node, so no other node takes over
+local-data          error    a service has written files that only one node has
 locked              warning  the node is locked
 logind-delay-short  warning  InhibitDelayMaxSec= is too short for a shutdown
 logind-failed       warning  logind does not answer or grants no inhibitor

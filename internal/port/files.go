@@ -32,6 +32,8 @@ type Store interface {
 	SaveFencing(log []byte) error
 	LoadStandby() (map[string]store.Standby, error)
 	SaveStandby(components map[string]store.Standby) error
+	LoadUnreported() (map[string]string, error)
+	SaveUnreported(files map[string]string) error
 	AppendHistory(entry store.HistoryEntry) error
 	History(limit int) ([]store.HistoryEntry, error)
 	HistoryDocuments(limit int) ([]string, error)

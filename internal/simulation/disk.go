@@ -24,12 +24,13 @@ const syncTime = 2 * time.Millisecond
 
 // stateDisk is /var/lib/cssc.
 type stateDisk struct {
-	durable []byte
-	vote    *election.State
-	applied store.AppliedState
-	alerts  bootFile
-	fencing bootFile
-	budget  watchdog.Budget
+	durable    []byte
+	vote       *election.State
+	applied    store.AppliedState
+	alerts     bootFile
+	fencing    bootFile
+	unreported bootFile
+	budget     watchdog.Budget
 	// witness is what a node remembers of its witness. witnessFiles are those of cssc-witness, by the ID.
 	witness      witness.Memory
 	witnessFiles map[string]*witnessFiles
@@ -254,6 +255,21 @@ func (s storePort) LoadAlerts() ([]byte, bool, error)  { return s.readFile(&s.p.
 func (s storePort) SaveAlerts(data []byte) error       { return s.writeAtOnce(&s.p.state.alerts, data) }
 func (s storePort) LoadFencing() ([]byte, bool, error) { return s.readFile(&s.p.state.fencing) }
 func (s storePort) SaveFencing(data []byte) error      { return s.writeAtOnce(&s.p.state.fencing, data) }
+
+func (s storePort) LoadUnreported() (files map[string]string, _ error) {
+	data, _, err := s.readFile(&s.p.state.unreported)
+	if data != nil {
+		err = json.Unmarshal(data, &files)
+	}
+
+	return files, err
+}
+
+func (s storePort) SaveUnreported(files map[string]string) error {
+	data, _ := json.Marshal(files) // strings always encode
+
+	return s.writeAtOnce(&s.p.state.unreported, data)
+}
 
 func (s storePort) LoadStandby() (map[string]store.Standby, error) {
 	return read(s.p, func() map[string]store.Standby { return maps.Clone(s.p.run.standby) })

@@ -75,6 +75,31 @@ func TestServiceStaysWithItsData(t *testing.T) {
 	c.Expect(master, 0, "cssc switchover --yes")
 }
 
+// TestFileLeftOnACutOffMasterIsNamed
+//
+// Goal: every node names a file that the next master lacks, until the service has it again.
+// Method: the service saves its first file when a cut stops it. Its node loses power before it is back.
+func TestFileLeftOnACutOffMasterIsNamed(t *testing.T) {
+	t.Parallel()
+	c, roles := newStoreCluster(t, lab.ClusterConfig{Size: 3, More: "[[service]]\nunit = \"store\"\n"})
+	former := roles.Master
+	harness.AwaitSuccess(t, former, "echo 1 >/run/store/unsaved")
+	c.Isolate(t, former)
+	harness.AwaitSuccess(t, roles.Vice, "systemctl is-active store")
+	harness.AwaitSuccess(t, former, "grep /var/lib/store/dump /var/lib/cssc/unreported.json")
+	former.PowerCut(t)
+	c.HealNetwork()
+	c.Boot(t, former)
+	c.WaitCheck(6, "store.service wrote /var/lib/store/dump on "+former.Name+" just before a failover")
+	harness.Shell(t, roles.Vice, "! test -e /var/lib/store/dump")
+
+	c.WaitStable()
+	c.Expect(roles.Vice, 0, "cssc switchover --yes --to "+former.Name)
+	c.WaitCheck(6, "/var/lib/store/dump, which is only on "+former.Name)
+	c.Expect(former, 0, "cssc service add store --data disposable --yes")
+	c.WaitCheck(0, "")
+}
+
 // TestOptionalServiceStaysDownWithoutItsData
 //
 // Goal: the files of an optional service prevent no switchover, and it runs only on the node that has them.

@@ -470,5 +470,7 @@ const (
 	AddService = "cssc service add "
 	LocalData  = "[local-data] %s has written %s, which is only on %s, so no other node takes over; move its files to replicated storage, or if it copies them itself, run: {%[4]s --data replicated}; or if it may lose them: %[4]s --data disposable"
 	ScriptData = "[local-data] %s has written %s, which is only on %s, so no other node takes over; move its files to replicated storage, or if it copies them itself or may lose them, run on the master: {cssc insync delete %[4]s}"
+	LeftFile   = "[local-data] %s wrote %s on %s just before a failover, so the next master started without it; unless it has written files since, make %[3]s master to use that file again; or copy what you need, and if the service copies its files itself, run: {%[4]s --data replicated}; or if it may lose them: %[4]s --data disposable"
+	ScriptLeft = "[local-data] %s wrote %s on %s just before a failover, so the next master started without it; unless it has written files since, make %[3]s master to use that file again; or copy what you need, and move its files to replicated storage"
 	DataUnseen = "[data-unseen] cannot tell whether a service writes local files, which a failover would leave behind: %v; see: {journalctl -u cssc-check}"
 )

@@ -3,6 +3,7 @@ package agreed
 import (
 	"fmt"
 	"hash/fnv"
+	"slices"
 	"strings"
 
 	"github.com/cssc-ha/cssc/levels"
@@ -55,6 +56,7 @@ func (s *State) ChangeLocalData(found map[string]LocalData, ended []string, mast
 	}
 	for _, unit := range ended {
 		delete(s.LocalData, unit)
+		delete(s.LeftFiles, unit)
 		delete(s.InSync, LocalSet(unit))
 	}
 	for unit, record := range found {
@@ -67,4 +69,30 @@ func (s *State) ChangeLocalData(found map[string]LocalData, ended []string, mast
 			delete(s.InSync, LocalSet(unit))
 		}
 	}
+}
+
+// LacksFilesOf reports whether a master may run a unit without the files that it has written on the node. It is false if they are recorded,
+// or if an operator has deleted the unit's set or chosen that node's data.
+func (s *State) LacksFilesOf(unit string, node levels.NodeID) bool {
+	record, isKnown := s.LocalData[unit]
+	members := s.InSync[LocalSet(unit)].Nodes()
+	isWaived := isKnown && !record.IsOptional && len(members) == 0
+
+	return record.Node != node && !isWaived && !slices.Contains(members, node)
+}
+
+// LeaveFiles records a file of each unit that a former master has found, unless the state already covers it.
+func (s *State) LeaveFiles(files map[string]string, node levels.NodeID) error {
+	if s.LeftFiles == nil {
+		s.LeftFiles = map[string]LocalData{}
+	}
+	err := ErrUnchanged
+	for unit, file := range files {
+		if s.LacksFilesOf(unit, node) {
+			s.LeftFiles[unit] = LocalData{File: file, Node: node}
+			err = nil
+		}
+	}
+
+	return err
 }

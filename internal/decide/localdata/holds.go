@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/levels"
@@ -24,15 +25,19 @@ func Changes(state *agreed.State, services map[string]Service, master levels.Nod
 	found = map[string]agreed.LocalData{}
 	for unit, service := range services {
 		record, isKnown := state.LocalData[unit]
+		left, isLeft := state.LeftFiles[unit]
 		switch {
 		case HasOwnSet(state.InSync, unit, service.Seen.ReadsTerm):
-			if isKnown {
+			if isKnown || isLeft {
 				ended = append(ended, unit)
 			}
 		case service.Seen.File != "" && (!isKnown || service.Seen.HasMoved && service.Seen.File != record.File):
 			found[unit] = agreed.LocalData{File: service.Seen.File, IsOptional: service.IsOptional}
-		case isKnown && service.Seen.HasMoved && service.Seen.File == "":
+		case (isKnown || isLeft) && service.Seen.HasMoved && service.Seen.File == "":
 			ended = append(ended, unit)
+		case !isKnown && left.Node == master: // the service has its file again
+			left.IsOptional = service.IsOptional
+			found[unit] = left
 		case record.IsOptional && record.Node != master: // a set of this master would claim files that it lacks
 		case isKnown && record.IsOptional != service.IsOptional:
 			record.IsOptional = service.IsOptional
@@ -40,7 +45,7 @@ func Changes(state *agreed.State, services map[string]Service, master levels.Nod
 			found[unit] = record
 		}
 	}
-	for unit := range state.LocalData {
+	for _, unit := range lists.Union(slices.Collect(maps.Keys(state.LocalData)), slices.Collect(maps.Keys(state.LeftFiles))) {
 		if _, isObserved := services[unit]; !isObserved {
 			ended = append(ended, unit)
 		}

@@ -1,11 +1,13 @@
 package localdata
 
 import (
+	"errors"
 	"slices"
 	"testing"
 
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
+	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/serfcmm/election"
 )
 
@@ -116,5 +118,55 @@ func TestHoldBeginsAndEnds(t *testing.T) {
 	delete(state.InSync, agreed.LocalSet(unit))
 	if step(&state, map[string]Service{unit: written}) {
 		t.Error("the set is back after an operator has deleted it")
+	}
+}
+
+func TestLeftFileIsNamedUntilItIsSettled(t *testing.T) {
+	const unit = "db.service"
+	files := map[string]string{unit: "/var/lib/db/rows"}
+	for name, c := range map[string]struct {
+		master          levels.NodeID
+		service         *Service
+		isNamed, isHeld bool
+	}{
+		"the next master runs":      {master: "n2", service: &Service{}, isNamed: true},
+		"the next master writes":    {master: "n2", service: &Service{Seen: checkwire.DataResult{File: "/srv/new"}}, isNamed: true, isHeld: true},
+		"its node is master again":  {master: "n1", service: &Service{}, isHeld: true},
+		"optional, and on its node": {master: "n1", service: &Service{IsOptional: true}},
+		"files have moved":          {master: "n2", service: &Service{Seen: checkwire.DataResult{HasMoved: true}}},
+		"stated or removed":         {master: "n2"},
+	} {
+		var state agreed.State
+		if err := state.LeaveFiles(files, "n1"); err != nil {
+			t.Fatal(err)
+		}
+		services := map[string]Service{}
+		if c.service != nil {
+			services[unit] = *c.service
+		}
+		found, ended := Changes(&state, services, c.master)
+		state.ChangeLocalData(found, ended, election.Identity{Node: election.NodeID(c.master), Voter: 1})
+		if found, ended = Changes(&state, services, c.master); len(found)+len(ended) > 0 {
+			t.Errorf("%s: the write leaves %v and %v to write", name, found, ended)
+		}
+		isNamed := len(state.LeftFiles) > 0 && state.LacksFilesOf(unit, "n1")
+		isHeld := len(state.InSync[agreed.LocalSet(unit)].Members) > 0
+		if isNamed != c.isNamed || isHeld != c.isHeld {
+			t.Errorf("%s: named is %t and held is %t, want %t and %t", name, isNamed, isHeld, c.isNamed, c.isHeld)
+		}
+	}
+}
+
+func TestRecordedOrWaivedFileIsNotLeftBehind(t *testing.T) {
+	const unit = "db.service"
+	files := map[string]string{unit: "/var/lib/db/rows"}
+	var state agreed.State
+	state.ChangeLocalData(map[string]agreed.LocalData{unit: {File: files[unit]}}, nil, election.Identity{Node: "n1", Voter: 1})
+	if err := state.LeaveFiles(files, "n1"); !errors.Is(err, agreed.ErrUnchanged) {
+		t.Errorf("a file that was recorded in time: got %v, want no change", err)
+	}
+	delete(state.InSync, agreed.LocalSet(unit))
+	if err := state.LeaveFiles(files, "n2"); !errors.Is(err, agreed.ErrUnchanged) {
+		t.Errorf("after an operator has deleted the set: got %v, want no change", err)
 	}
 }

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ import (
 	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/internal/decide/agreed"
 	"github.com/cssc-ha/cssc/internal/decide/localdata"
+	"github.com/cssc-ha/cssc/internal/port"
 	"github.com/cssc-ha/cssc/internal/wire/checkwire"
 	"github.com/cssc-ha/cssc/internal/wire/serviceunit"
 	"github.com/cssc-ha/cssc/levels"
@@ -60,12 +62,15 @@ type localDataPart struct {
 	startAt  levels.Instant
 	// last is set while the release of the role waits for this part.
 	last *lastLook
+	left *leftFilesPart
 }
 
 type dataWatch struct {
 	orders  []checkwire.DataOrder
 	version int
 	stop    context.CancelFunc
+	// hadLastLook means that no service has run since the look before a release.
+	hadLastLook bool
 }
 
 // has reports whether it runs these orders, which are of that version.
@@ -84,10 +89,11 @@ type lastLook struct {
 	err        error
 }
 
-func addLocalData(f *Feature, dial checker.Dialer) {
+func addLocalData(f *Feature, saved port.Store, dial checker.Dialer) {
 	p := &localDataPart{Feature: f, dial: dial, seen: map[string]checkwire.DataResult{}}
 	if dial != nil {
 		f.Add(host.Hooks{Follow: p.follow, Deadline: p.deadline, Describe: p.describe, GuardRelease: p.guardRelease, Withhold: p.withhold})
+		p.left = addLeftFiles(f, saved, dial)
 	}
 }
 
@@ -120,7 +126,8 @@ func (p *localDataPart) ofMaster() []checkwire.DataOrder {
 	}
 
 	return lists.Map(p.orders(), func(order checkwire.DataOrder) checkwire.DataOrder {
-		order.Known = p.Register.Stored().LocalData[order.Unit].File
+		stored := p.Register.Stored()
+		order.Known = cmp.Or(stored.LocalData[order.Unit].File, stored.LeftFiles[order.Unit].File)
 
 		return order
 	})
@@ -149,9 +156,10 @@ func (p *localDataPart) deadline() levels.Instant {
 func (p *localDataPart) follow(now levels.Instant) {
 	if term := p.inSync.term(); term != p.seenIn {
 		p.seenIn = term
-		p.setWatch(nil)
-		clear(p.seen)
-		p.withheld = nil
+		p.endTerm()
+	}
+	if p.watch != nil && p.View.Role == levels.RoleMaster {
+		p.watch.hadLastLook = false
 	}
 	if orders := p.wanted(); !p.watch.has(orders, p.version) {
 		p.setWatch(orders)
@@ -171,6 +179,15 @@ func (p *localDataPart) follow(now levels.Instant) {
 	}
 }
 
+func (p *localDataPart) endTerm() {
+	if p.watch != nil && !p.watch.hadLastLook {
+		p.left.watch = p.watch
+		p.watch = nil
+	}
+	p.setWatch(nil)
+	p.withheld = nil
+}
+
 // setWatch ends the former watch only when the new one reports, so that the checker keeps what it knows about the units.
 func (p *localDataPart) setWatch(orders []checkwire.DataOrder) {
 	endFormer := func() {}
@@ -188,7 +205,7 @@ func (p *localDataPart) setWatch(orders []checkwire.DataOrder) {
 		return
 	}
 	ctx, stop := context.WithCancel(p.Tasks.Context())
-	watch := &dataWatch{orders, p.version, stop}
+	watch := &dataWatch{orders: orders, version: p.version, stop: stop}
 	p.watch = watch
 	observe := func(results []checkwire.Result, err error) {
 		if len(results) == len(orders) {
@@ -232,6 +249,7 @@ func (p *localDataPart) observe(watch *dataWatch, results []checkwire.Result, er
 func (p *localDataPart) note(order checkwire.DataOrder, result checkwire.DataResult) {
 	result.File = peer.Clean(result.File)
 	p.seen[order.Unit] = result
+	p.left.note(order.Unit, result)
 }
 
 func (p *localDataPart) setBlind(err error) {
@@ -245,14 +263,14 @@ func (p *localDataPart) setBlind(err error) {
 // changes ends nothing while the units or the configuration of this node may be behind.
 func (p *localDataPart) changes() (found map[string]agreed.LocalData, ended []string) {
 	stored := p.Register.Stored()
-	if len(p.seen)+len(stored.LocalData) == 0 || p.inSync.term() == 0 || p.inSync.holdsMaster() {
+	if len(p.seen)+len(stored.LocalData)+len(stored.LeftFiles) == 0 || p.inSync.term() == 0 || p.inSync.holdsMaster() {
 		return nil, nil
 	}
 	services := make(map[string]localdata.Service, len(p.orders()))
 	for _, order := range p.orders() {
-		_, isKnown := stored.LocalData[order.Unit]
 		seen := p.seen[order.Unit]
-		services[order.Unit] = localdata.Service{Seen: seen, IsOptional: (isKnown || seen.File != "") && p.Levels.IsOptionalOnMaster(order.Unit)}
+		hasFile := cmp.Or(seen.File, stored.LocalData[order.Unit].File, stored.LeftFiles[order.Unit].File) != ""
+		services[order.Unit] = localdata.Service{Seen: seen, IsOptional: hasFile && p.Levels.IsOptionalOnMaster(order.Unit)}
 	}
 	found, ended = localdata.Changes(stored, services, p.Self())
 	if p.Units.Members == nil || !p.Facts.HasCurrentUnits || p.Facts.AwaitsConfiguration || p.View.Role != levels.RoleMaster {
@@ -297,6 +315,9 @@ func (p *localDataPart) guardRelease(proceed func(objection string)) (delays boo
 	}
 	last := &lastLook{proceed: proceed}
 	p.last = last
+	if p.watch != nil {
+		p.watch.hadLastLook = true
+	}
 	p.Tasks.Run(lastLookTimeout, func(ctx context.Context) tasks.Result {
 		results, err := checker.LookAtData(ctx, p.dial, p.Units, orders)
 		if err != nil { // the checker may just have crashed, and a reboot of the machine cannot be undone for that
@@ -306,8 +327,12 @@ func (p *localDataPart) guardRelease(proceed func(objection string)) (delays boo
 		return func() {
 			last.writeUntil = p.Clock().Add(lastLookTimeout)
 			last.err = err
-			for i := 0; i < len(results) && term == p.inSync.term(); i++ {
-				p.note(orders[i], results[i])
+			for i, result := range results {
+				if term == p.inSync.term() {
+					p.note(orders[i], result)
+				} else {
+					p.left.note(orders[i].Unit, result)
+				}
 			}
 		}
 	})
@@ -414,6 +439,16 @@ func (p *localDataPart) describe(report *host.Report) {
 	}
 	for _, problem := range p.held() {
 		report.Found.Put("local data "+problem.Unit, problem)
+	}
+	stored := p.Register.Stored()
+	for unit, left := range stored.LeftFiles {
+		problem := problems.Of(advice.LeftFile, unit, left.File, left.Node, p.addCommand(unit))
+		if slices.Contains(p.Config().ScriptedUnits(), unit) {
+			problem = problems.Of(advice.ScriptLeft, unit, left.File, left.Node)
+		}
+		if stored.LacksFilesOf(unit, left.Node) {
+			report.Found.Put("left file "+unit, problem.WithUnit(unit))
+		}
 	}
 	if p.blind != nil && p.blindSince == 0 {
 		report.Found.Advise("local data", advice.DataUnseen, p.blind)

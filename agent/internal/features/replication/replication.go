@@ -39,7 +39,7 @@ func New(h *host.Host, saved port.Store, dial checker.Dialer) *Feature {
 	f.standby.store = saved
 	spec := peer.Spec{Name: "replicas", Access: peer.Members(), Timeout: replicaMinInterval}
 	f.report = peer.Register(h.Peers, spec, f.handleReplicas)
-	addLocalData(f, dial) // first, so that its writes begin in the same batch
+	addLocalData(f, saved, dial) // first, so that its writes begin in the same batch
 	h.Add(host.Hooks{Follow: f.inSync.serve, Hold: f.inSync.hold, Elected: func(election.Event, error) bool { return f.inSync.isWaiting() }})
 	h.Add(host.Hooks{Start: f.standby.restore, Follow: f.standby.follow, Deadline: f.standby.deadline, Hold: f.standby.hold})
 	h.Add(host.Hooks{

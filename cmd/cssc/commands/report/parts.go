@@ -110,8 +110,8 @@ func isReportedState(name string) bool {
 	return slices.Contains([]string{
 		"snapshot.json", "events.log", "config.json", "previous-config.json", "standby.json", "machine.json", "lease", "vice-lease",
 		"fence-right", "pause", "role.env", "generated-members", "guard-members", "guard-watchdog", "userspace",
-		"vote.json", "vote.data", "vote.spare", "state.json", "configuration.json", "fencing.json", "alerts.json", "history", "log", "log.1",
-		"migration.json", "peers.json", "watchdog-armed", "watchdog-resets.json", "forced-reboot", "standalone",
+		"vote.json", "vote.data", "vote.spare", "state.json", "configuration.json", "fencing.json", "alerts.json", "unreported.json",
+		"history", "log", "log.1", "migration.json", "peers.json", "watchdog-armed", "watchdog-resets.json", "forced-reboot", "standalone",
 	}, name)
 }
 

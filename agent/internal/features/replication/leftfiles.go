@@ -1,0 +1,114 @@
+package replication
+
+import (
+	"context"
+	"maps"
+
+	"github.com/cssc-ha/cssc/agent/internal/checker"
+	"github.com/cssc-ha/cssc/agent/internal/host"
+	"github.com/cssc-ha/cssc/agent/internal/journal"
+	"github.com/cssc-ha/cssc/agent/internal/peer"
+	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/tasks"
+	"github.com/cssc-ha/cssc/internal/decide/agreed"
+	"github.com/cssc-ha/cssc/internal/decide/localdata"
+	"github.com/cssc-ha/cssc/internal/port"
+	"github.com/cssc-ha/cssc/internal/wire/checkwire"
+	"github.com/cssc-ha/cssc/levels"
+)
+
+// leftFilesPart remembers each new file of a service until the cluster state covers it. A master that is cut off cannot record one in
+// time, and may be fenced or rebooted before it is back.
+type leftFilesPart struct {
+	*Feature
+
+	dial   checker.Dialer
+	store  port.Store
+	writer *register.Keeper
+	// watch is that of a term which has ended without a last look. It runs until that look, so that the checker keeps what it knows.
+	watch *dataWatch
+	// unsent has a file for each unit. saved is its value at the last save.
+	unsent, saved map[string]string
+	isSaving      bool
+}
+
+func addLeftFiles(f *Feature, saved port.Store, dial checker.Dialer) *leftFilesPart {
+	p := &leftFilesPart{Feature: f, dial: dial, store: saved, unsent: map[string]string{}}
+	p.writer = f.Register.NewKeeper("the report on local files", register.RetryInterval)
+	f.Add(host.Hooks{Start: p.restore, Follow: p.follow, Deadline: p.deadline})
+
+	return p
+}
+
+func (p *leftFilesPart) restore() {
+	var err error
+	if p.saved, err = p.store.LoadUnreported(); err != nil {
+		p.Journal.Log(journal.StateDamaged, "file", "unreported.json", "error", err.Error())
+	}
+	maps.Copy(p.unsent, p.saved)
+}
+
+func (p *leftFilesPart) note(unit string, result checkwire.DataResult) {
+	stored := p.Register.Stored()
+	if result.File != "" && stored.LacksFilesOf(unit, p.Self()) && !localdata.HasOwnSet(stored.InSync, unit, result.ReadsTerm) {
+		p.unsent[unit] = peer.Clean(result.File)
+	}
+}
+
+// deadline lets the master's own record go first, which keeps the role here.
+func (p *leftFilesPart) deadline() levels.Instant {
+	return p.writer.Deadline(len(p.unsent) > 0 && p.View.Master != "" && !p.inSync.isWaiting())
+}
+
+func (p *leftFilesPart) follow(now levels.Instant) {
+	if p.watch != nil && (p.View.Role != levels.RoleMaster || p.inSync.term() != 0) {
+		p.look(p.watch)
+		p.watch = nil
+	}
+	if now >= p.deadline() {
+		p.send(maps.Clone(p.unsent))
+	}
+	if !maps.Equal(p.unsent, p.saved) {
+		p.save()
+	}
+}
+
+func (p *leftFilesPart) save() {
+	if p.isSaving {
+		return
+	}
+	files := maps.Clone(p.unsent)
+	p.saved = files
+	p.isSaving = true
+	p.Tasks.Go(func(ctx context.Context) {
+		err := p.store.SaveUnreported(files)
+		p.Tasks.Send(ctx, func() {
+			p.isSaving = false
+			p.Disk.NoteWrite("unreported files", err, p.save)
+		})
+	})
+}
+
+// look follows the stop, because many services save their data only then.
+func (p *leftFilesPart) look(watch *dataWatch) {
+	p.Tasks.Run(lastLookTimeout, func(ctx context.Context) tasks.Result {
+		defer watch.stop()
+		results, _ := checker.LookAtData(ctx, p.dial, p.Units, watch.orders) // after an error, the earlier looks count
+
+		return func() {
+			for i, result := range results {
+				p.note(watch.orders[i].Unit, result)
+			}
+		}
+	})
+}
+
+func (p *leftFilesPart) send(files map[string]string) {
+	self := p.Self()
+	var err error
+	p.writer.Run(func(ctx context.Context) {
+		_, err = p.Register.Update(ctx, func(state *agreed.State) error { return state.LeaveFiles(files, self) })
+	}, func() {
+		maps.DeleteFunc(p.unsent, func(unit, file string) bool { return err == nil && files[unit] == file })
+	})
+}

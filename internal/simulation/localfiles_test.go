@@ -25,6 +25,7 @@ func TestFileLeftOnACutOffMasterIsNamed(t *testing.T) {
 		"with a long lease":      {strings.Replace(once, "files=yes", "files=yes lease=10s", 1), left},
 		"rebooted while cut off": {strings.Replace(once, "+40s heal", "+20s power-cut n1 for=1s\n+20s heal", 1), left},
 		"fenced":                 {"settings files=yes lease=10s nodes=n1,n2 two_node=fence\n+0s settle\n+0s write n1 unit=web once\n+1s " + cut[4:], left},
+		"agent restarts":         {three + "+0s write n1 unit=web at-stop\n+0s isolate n1\n+0s restart-agent n1\n+40s heal\n", left},
 		"no file":                {three + cut, ""},
 		"declared since":         {once + "+20s apply master data=web\n", ""},
 		"master again":           {once + "+20s switchover master to=n1\n", "which is only on n1, so no other node takes over"},

@@ -1,8 +1,10 @@
 package agreed
 
 import (
+	"cmp"
 	"fmt"
 	"hash/fnv"
+	"maps"
 	"slices"
 	"strings"
 
@@ -71,6 +73,13 @@ func (s *State) ChangeLocalData(found map[string]LocalData, ended []string, mast
 	}
 }
 
+// KnownFile returns the file whose move ends the records of a unit, or is empty.
+func (s *State) KnownFile(unit string) string {
+	left := slices.Sorted(maps.Values(s.LeftFiles[unit]))
+
+	return cmp.Or(s.LocalData[unit].File, cmp.Or(left...))
+}
+
 // LacksFilesOf reports whether a master may run a unit without the files that it has written on the node. It is false if they are recorded,
 // or if an operator has deleted the unit's set or chosen that node's data.
 func (s *State) LacksFilesOf(unit string, node levels.NodeID) bool {
@@ -84,12 +93,15 @@ func (s *State) LacksFilesOf(unit string, node levels.NodeID) bool {
 // LeaveFiles records a file of each unit that a former master has found, unless the state already covers it.
 func (s *State) LeaveFiles(files map[string]string, node levels.NodeID) error {
 	if s.LeftFiles == nil {
-		s.LeftFiles = map[string]LocalData{}
+		s.LeftFiles = map[string]map[levels.NodeID]string{}
 	}
 	err := ErrUnchanged
 	for unit, file := range files {
 		if s.LacksFilesOf(unit, node) {
-			s.LeftFiles[unit] = LocalData{File: file, Node: node}
+			left := map[levels.NodeID]string{}
+			maps.Copy(left, s.LeftFiles[unit])
+			left[node] = file
+			s.LeftFiles[unit] = left
 			err = nil
 		}
 	}

@@ -56,8 +56,8 @@ type State struct {
 
 	// LocalData has the services of the master that have written files on one node, by unit.
 	LocalData map[string]LocalData `json:"local_data,omitempty"`
-	// LeftFiles has those whose files were found too late to keep the role on their node.
-	LeftFiles map[string]LocalData `json:"left_files,omitempty"`
+	// LeftFiles has the files that were found too late to keep the role on their node, by unit and node.
+	LeftFiles map[string]map[levels.NodeID]string `json:"left_files,omitempty"`
 
 	// Checkpoints holds that of each component.
 	Checkpoints map[string]levels.Checkpoint `json:"checkpoints,omitempty"`

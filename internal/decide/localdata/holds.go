@@ -35,9 +35,8 @@ func Changes(state *agreed.State, services map[string]Service, master levels.Nod
 			found[unit] = agreed.LocalData{File: service.Seen.File, IsOptional: service.IsOptional}
 		case (isKnown || isLeft) && service.Seen.HasMoved && service.Seen.File == "":
 			ended = append(ended, unit)
-		case !isKnown && left.Node == master: // the service has its file again
-			left.IsOptional = service.IsOptional
-			found[unit] = left
+		case !isKnown && left[master] != "": // the service has its file again
+			found[unit] = agreed.LocalData{File: left[master], Node: master, IsOptional: service.IsOptional}
 		case record.IsOptional && record.Node != master: // a set of this master would claim files that it lacks
 		case isKnown && record.IsOptional != service.IsOptional:
 			record.IsOptional = service.IsOptional

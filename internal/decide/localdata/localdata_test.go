@@ -157,6 +157,17 @@ func TestLeftFileIsNamedUntilItIsSettled(t *testing.T) {
 	}
 }
 
+func TestFilesLeftOnTwoNodesAreBothKept(t *testing.T) {
+	var state agreed.State
+	files := map[string]string{"db.service": "/var/lib/db/rows"}
+	if err := errors.Join(state.LeaveFiles(files, "n1"), state.LeaveFiles(files, "n2")); err != nil {
+		t.Fatal(err)
+	}
+	if left := state.LeftFiles["db.service"]; len(left) != 2 {
+		t.Errorf("got %v, want the files of n1 and n2", left)
+	}
+}
+
 func TestRecordedOrWaivedFileIsNotLeftBehind(t *testing.T) {
 	const unit = "db.service"
 	files := map[string]string{unit: "/var/lib/db/rows"}

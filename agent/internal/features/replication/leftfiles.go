@@ -3,6 +3,7 @@ package replication
 import (
 	"context"
 	"maps"
+	"slices"
 
 	"github.com/cssc-ha/cssc/agent/internal/checker"
 	"github.com/cssc-ha/cssc/agent/internal/host"
@@ -25,15 +26,16 @@ type leftFilesPart struct {
 	dial   checker.Dialer
 	store  port.Store
 	writer *register.Keeper
-	// watch is that of a term which has ended without a last look. It runs until that look, so that the checker keeps what it knows.
-	watch *dataWatch
-	// unsent has a file for each unit. saved is its value at the last save.
-	unsent, saved map[string]string
-	isSaving      bool
+	orders func() []checkwire.DataOrder
+	// endWatch ends that of the last term. It runs until the owed look, so that the checker keeps what it knows.
+	endWatch func()
+	// unsent has a file for each unit, or "" if a look is owed. saved is its value at the last save.
+	unsent, saved       map[string]string
+	isSaving, isLooking bool
 }
 
-func addLeftFiles(f *Feature, saved port.Store, dial checker.Dialer) *leftFilesPart {
-	p := &leftFilesPart{Feature: f, dial: dial, store: saved, unsent: map[string]string{}}
+func addLeftFiles(f *Feature, saved port.Store, dial checker.Dialer, orders func() []checkwire.DataOrder) *leftFilesPart {
+	p := &leftFilesPart{Feature: f, dial: dial, store: saved, orders: orders, endWatch: func() {}, unsent: map[string]string{}}
 	p.writer = f.Register.NewKeeper("the report on local files", register.RetryInterval)
 	f.Add(host.Hooks{Start: p.restore, Follow: p.follow, Deadline: p.deadline})
 
@@ -57,13 +59,14 @@ func (p *leftFilesPart) note(unit string, result checkwire.DataResult) {
 
 // deadline lets the master's own record go first, which keeps the role here.
 func (p *leftFilesPart) deadline() levels.Instant {
-	return p.writer.Deadline(len(p.unsent) > 0 && p.View.Master != "" && !p.inSync.isWaiting())
+	return p.writer.Deadline(len(p.unsent) > 0 && !p.owesLook() && p.View.Master != "" && !p.inSync.isWaiting())
 }
 
 func (p *leftFilesPart) follow(now levels.Instant) {
-	if p.watch != nil && (p.View.Role != levels.RoleMaster || p.inSync.term() != 0) {
-		p.look(p.watch)
-		p.watch = nil
+	if !p.owesLook() {
+		p.endWatch()
+	} else if !p.isLooking && p.Units.Members != nil && (p.View.Role != levels.RoleMaster || p.inSync.term() != 0) {
+		p.look()
 	}
 	if now >= p.deadline() {
 		p.send(maps.Clone(p.unsent))
@@ -89,16 +92,35 @@ func (p *leftFilesPart) save() {
 	})
 }
 
-// look follows the stop, because many services save their data only then.
-func (p *leftFilesPart) look(watch *dataWatch) {
+// owe notes that the units of a watch need a look after their stop, because many services save their data only then.
+func (p *leftFilesPart) owe(watch *dataWatch) {
+	p.endWatch()
+	p.endWatch = watch.stop
+	for _, order := range watch.orders {
+		if _, isNoted := p.unsent[order.Unit]; !isNoted {
+			p.unsent[order.Unit] = ""
+		}
+	}
+}
+
+func (p *leftFilesPart) owesLook() bool {
+	return slices.Contains(slices.Collect(maps.Values(p.unsent)), "")
+}
+
+func (p *leftFilesPart) look() {
+	orders := withLastRun(p.orders())
+	p.isLooking = true
 	p.Tasks.Run(lastLookTimeout, func(ctx context.Context) tasks.Result {
-		defer watch.stop()
-		results, _ := checker.LookAtData(ctx, p.dial, p.Units, watch.orders) // after an error, the earlier looks count
+		results, _ := checker.LookAtData(ctx, p.dial, p.Units, orders) // after an error, the earlier looks count
 
 		return func() {
+			p.isLooking = false
 			for i, result := range results {
-				p.note(watch.orders[i].Unit, result)
+				if _, isOwed := p.unsent[orders[i].Unit]; isOwed {
+					p.note(orders[i].Unit, result)
+				}
 			}
+			maps.DeleteFunc(p.unsent, func(_, file string) bool { return file == "" })
 		}
 	})
 }

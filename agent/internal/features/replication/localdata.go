@@ -1,7 +1,6 @@
 package replication
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,7 +92,7 @@ func addLocalData(f *Feature, saved port.Store, dial checker.Dialer) {
 	p := &localDataPart{Feature: f, dial: dial, seen: map[string]checkwire.DataResult{}}
 	if dial != nil {
 		f.Add(host.Hooks{Follow: p.follow, Deadline: p.deadline, Describe: p.describe, GuardRelease: p.guardRelease, Withhold: p.withhold})
-		p.left = addLeftFiles(f, saved, dial)
+		p.left = addLeftFiles(f, saved, dial, p.orders)
 	}
 }
 
@@ -126,8 +125,7 @@ func (p *localDataPart) ofMaster() []checkwire.DataOrder {
 	}
 
 	return lists.Map(p.orders(), func(order checkwire.DataOrder) checkwire.DataOrder {
-		stored := p.Register.Stored()
-		order.Known = cmp.Or(stored.LocalData[order.Unit].File, stored.LeftFiles[order.Unit].File)
+		order.Known = p.Register.Stored().KnownFile(order.Unit)
 
 		return order
 	})
@@ -181,7 +179,7 @@ func (p *localDataPart) follow(now levels.Instant) {
 
 func (p *localDataPart) endTerm() {
 	if p.watch != nil && !p.watch.hadLastLook {
-		p.left.watch = p.watch
+		p.left.owe(p.watch)
 		p.watch = nil
 	}
 	p.setWatch(nil)
@@ -269,7 +267,7 @@ func (p *localDataPart) changes() (found map[string]agreed.LocalData, ended []st
 	services := make(map[string]localdata.Service, len(p.orders()))
 	for _, order := range p.orders() {
 		seen := p.seen[order.Unit]
-		hasFile := cmp.Or(seen.File, stored.LocalData[order.Unit].File, stored.LeftFiles[order.Unit].File) != ""
+		hasFile := seen.File != "" || stored.KnownFile(order.Unit) != ""
 		services[order.Unit] = localdata.Service{Seen: seen, IsOptional: hasFile && p.Levels.IsOptionalOnMaster(order.Unit)}
 	}
 	found, ended = localdata.Changes(stored, services, p.Self())
@@ -441,13 +439,15 @@ func (p *localDataPart) describe(report *host.Report) {
 		report.Found.Put("local data "+problem.Unit, problem)
 	}
 	stored := p.Register.Stored()
-	for unit, left := range stored.LeftFiles {
-		problem := problems.Of(advice.LeftFile, unit, left.File, left.Node, p.addCommand(unit))
-		if slices.Contains(p.Config().ScriptedUnits(), unit) {
-			problem = problems.Of(advice.ScriptLeft, unit, left.File, left.Node)
-		}
-		if stored.LacksFilesOf(unit, left.Node) {
-			report.Found.Put("left file "+unit, problem.WithUnit(unit))
+	for unit, files := range stored.LeftFiles {
+		for node, file := range files {
+			problem := problems.Of(advice.LeftFile, unit, file, node, p.addCommand(unit))
+			if slices.Contains(p.Config().ScriptedUnits(), unit) {
+				problem = problems.Of(advice.ScriptLeft, unit, file, node)
+			}
+			if stored.LacksFilesOf(unit, node) {
+				report.Found.Put(fmt.Sprint("left file ", unit, " ", node), problem.WithUnit(unit))
+			}
 		}
 	}
 	if p.blind != nil && p.blindSince == 0 {

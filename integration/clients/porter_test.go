@@ -34,7 +34,8 @@ func newPorters(t *testing.T, size int, extra lab.Extra) *porters {
 	t.Helper()
 	p := &porters{lab.NewCluster(t, lab.ClusterConfig{Size: size, Extra: extra, Mastership: fmt.Sprintf("lease = %q\n", harness.CalmLease)}), t, map[string][]string{}}
 	inC := harness.SourcePath(t, fixture.PorterFolder, "c")
-	if output, err := exec.CommandContext(t.Context(), "make", "-s", "-C", inC).CombinedOutput(); err != nil {
+	// Parallel tests build into the same folder.
+	if output, err := exec.CommandContext(t.Context(), "flock", inC, "make", "-s", "-C", inC).CombinedOutput(); err != nil {
 		t.Fatalf("make -C %s: %v\n%s", inC, err, output)
 	}
 	programs := map[string]string{

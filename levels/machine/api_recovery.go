@@ -68,7 +68,9 @@ func (m *Machine) StartedInRun() []string {
 // Expects reports whether a target wants the unit, and whether the unit must run now: an active target has started it, and it has not
 // ended since, or systemd is about to start it again.
 func (m *Machine) Expects(unit string) (isMember, mustRun bool) {
-	return m.targets.IsMember(unit), m.supervision().MustRun(unit)
+	isStarting := func(target levels.Target) bool { return m.taskState(target, unit) == levels.ServiceStarting }
+
+	return m.targets.IsMember(unit), m.supervision().MustRun(unit, isStarting)
 }
 
 // HasNewMembers reports whether a target that has been reached has a member that the machine has neither tried to start nor deferred.

@@ -143,13 +143,14 @@ func (s *Supervision) Observed() []string {
 }
 
 // MustRun reports whether an active target has started the unit, and it has not ended since, or systemd is about to start it again.
-func (s *Supervision) MustRun(name string) bool {
+// While a level starts it, its outcome is still that of an earlier role.
+func (s *Supervision) MustRun(name string, isStarting func(levels.Target) bool) bool {
 	u := s.of(name)
 
 	return slices.ContainsFunc(s.Targets.Of(name), func(target levels.Target) bool {
 		e := u.endIn(target)
 
-		return s.Targets.Active[target] && u.isObserved(target) && (e == nil || e.Outcome == levels.OutcomeWaiting)
+		return s.Targets.Active[target] && !isStarting(target) && u.isObserved(target) && (e == nil || e.Outcome == levels.OutcomeWaiting)
 	})
 }
 

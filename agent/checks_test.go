@@ -24,6 +24,7 @@ type fakeChecker struct {
 	mu sync.Mutex
 	// state is empty while the checker is silent.
 	state     levels.CheckState
+	output    string
 	isMissing bool
 	conn      net.Conn
 	orders    []checkwire.Order
@@ -71,7 +72,7 @@ func (f *fakeChecker) report() (report checkwire.Report, isSilent bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, order := range f.orders {
-		report.Results = append(report.Results, checkwire.Result{ID: order.ID, State: f.state})
+		report.Results = append(report.Results, checkwire.Result{ID: order.ID, State: f.state, Output: f.output})
 	}
 
 	return report, f.state == ""
@@ -201,6 +202,29 @@ func TestStartPeriodIsTheStartTimeout(t *testing.T) {
 			}
 		})
 	})
+}
+
+// TestExitThatOnlyTheCheckerHasSeenIsNoSuccess withholds systemd's signal. A unit that waits for its socket is inactive too.
+func TestExitThatOnlyTheCheckerHasSeenIsNoSuccess(t *testing.T) {
+	for _, hasExited := range []bool{true, false} {
+		runTest(t, func(w *testEnv) {
+			w.memberTime = 50 * time.Millisecond // so that a resync takes time
+			checker, process := startWithChecks(w)
+			defer process.end()
+			if hasExited {
+				w.set(func() { w.ended["lead.service"] = "exited with status 0" })
+			}
+			checker.set(func() { checker.state, checker.output = levels.CheckIdle, "lead.service is inactive" })
+			status := w.waitStatus("a verdict", func(s *levels.Status) bool {
+				verdict := diagnose.MasterVerdict(s)
+
+				return s.Checks[1].State == levels.CheckIdle && (verdict.Failure != "" || verdict.Pending == "")
+			})
+			if verdict := diagnose.MasterVerdict(status); (verdict.Failure != "") != hasExited {
+				t.Errorf("the unit has exited: %t; got %+v", hasExited, verdict)
+			}
+		})
+	}
 }
 
 // TestStandbyWithoutAVerdictPromisesNoFailover keeps a check of both standbys unknown, as in a start period.

@@ -124,16 +124,12 @@ func unitVerdict(node levels.NodeID, service levels.ServiceView) Verdict {
 
 func checkVerdict(status *levels.Status, check levels.CheckView) Verdict {
 	subject := fmt.Sprintf("check %s (%s)", check.Name, check.Target)
-	// The checker may see an exit before the agent does. Only an inactive unit may be at rest, waiting for its socket.
-	unitState, hasUnitState := strings.CutPrefix(check.Output, check.Unit+" is ")
 	switch {
 	case check.State == levels.CheckFailing:
 		return Verdict{
 			Failure: fmt.Sprintf("%s fails on %s: %s", subject, status.Node, check.Output),
 			Hints:   append(journalHints(status.Node, check.Unit), fmt.Sprintf(advice.RaiseStartPeriod, shell.Quote(check.Unit))),
 		}
-	case check.State == levels.CheckIdle && hasUnitState && unitState != "inactive":
-		return Verdict{Pending: fmt.Sprintf("%s on %s", check.Unit, status.Node)}
 	case check.State == levels.CheckPassing, check.State == levels.CheckIdle && check.Output != "": // its unit has the verdict
 		return Verdict{}
 	case slices.ContainsFunc(status.Diagnosis, func(p levels.Problem) bool { return p.Kind == levels.ProblemCheckerFailed }):

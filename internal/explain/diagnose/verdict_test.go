@@ -58,11 +58,9 @@ func TestVerdictWaitsForAFailureThatOnlyTheCheckerHasSeen(t *testing.T) {
 	all := func(string) bool { return true }
 	status := &levels.Status{}
 	status.Services = []levels.ServiceView{{Name: "web.service", Unit: "web.service", State: levels.ServiceRunning, Wanted: true}}
-	for _, state := range []string{"deactivating", "activating", "failed"} {
-		status.Checks = []levels.CheckView{{Name: "web", Unit: "web.service", State: levels.CheckIdle, Output: "web.service is " + state}}
-		if got := ServiceVerdict(status, all); got.Failure != "" || got.Pending == "" {
-			t.Errorf("before the agent has seen that the unit is %s: got %+v, want a wait", state, got)
-		}
+	status.Checks = []levels.CheckView{{Name: "web", Unit: "web.service", State: levels.CheckIdle}}
+	if got := ServiceVerdict(status, all); got.Failure != "" || got.Pending == "" {
+		t.Errorf("before the agent has seen the failure: got %+v, want a wait", got)
 	}
 	status.Services[0].State = levels.ServiceFailed
 	if got := ServiceVerdict(status, all); got.Failure == "" {

@@ -9,9 +9,11 @@ import (
 
 	"github.com/cssc-ha/cssc/agent/config"
 	"github.com/cssc-ha/cssc/agent/internal/checker"
+	"github.com/cssc-ha/cssc/agent/internal/host"
 	"github.com/cssc-ha/cssc/agent/internal/journal"
 	"github.com/cssc-ha/cssc/agent/internal/problems"
 	"github.com/cssc-ha/cssc/agent/internal/register"
+	"github.com/cssc-ha/cssc/agent/internal/resync"
 	"github.com/cssc-ha/cssc/agent/internal/tasks"
 	"github.com/cssc-ha/cssc/internal/base/advice"
 	"github.com/cssc-ha/cssc/internal/base/async"
@@ -63,6 +65,8 @@ type trackedCheck struct {
 	digest string
 	// isResting means that an operator restarts the unit, so that only IsNotServing counts of the result.
 	isResting bool
+	// comparedOutput is that of the result from before the last resync that has read the unit.
+	comparedOutput string
 	// failsAt is when compareSilence fails the check, or 0.
 	failsAt levels.Instant
 	// hasLoggedFailure reports that the last change for the journal was to failing.
@@ -150,6 +154,7 @@ func (p *checkPart) updateOrder(check *trackedCheck) {
 	case check.order.ID == 0 || check.order.IsMember != isMember || check.order.IsCompared != isCompared:
 		p.lastID++
 		check.order.ID = p.lastID
+		check.comparedOutput = ""
 		check.order.IsMember = isMember
 		check.order.IsCompared = isCompared
 		check.order.StartTimeout = 0
@@ -253,9 +258,34 @@ func (p *checkPart) applyReport(results []checkwire.Result, failure error) {
 		case i >= 0 && check.isResting:
 			check.result = checkwire.Result{State: levels.CheckIdle, IsNotServing: results[i].IsNotServing}
 		case i >= 0:
+			isNew := results[i].Output != check.result.Output
 			check.result = results[i]
+			if isNew && check.awaitsResync() {
+				p.Resync.Request()
+			}
 		}
 	}
+}
+
+// awaitsResync reports that only the checker has seen that a member is not active. It may have exited, or be waiting for its socket. The
+// reason is withheld until the agent has looked too, because a command takes an idle check with a reason for a verdict.
+func (c *trackedCheck) awaitsResync() bool {
+	return c.order.IsMember && c.result.State == levels.CheckIdle && c.result.Output != c.comparedOutput
+}
+
+func (p *checkPart) joinResync(query *resync.Query) host.Resync {
+	outputs := map[uint64]string{}
+	for _, check := range p.tracked {
+		outputs[check.order.ID] = check.result.Output
+	}
+
+	return host.Resync{Apply: func() {
+		for _, check := range p.tracked {
+			if query.Err == nil && len(query.Observed) > 0 && query.Tasks == p.Units.Begun {
+				check.comparedOutput = outputs[check.order.ID]
+			}
+		}
+	}}
 }
 
 // publish sends the states to the machine if they have changed.
@@ -264,6 +294,9 @@ func (p *checkPart) publish(now levels.Instant) {
 	for i, tracked := range p.tracked {
 		check := tracked.order.Check
 		result := tracked.result
+		if tracked.awaitsResync() {
+			result.Output = ""
+		}
 		views[i] = levels.CheckView{
 			Name: check.Name, Kind: check.Kind, Target: cmp.Or(result.Interface, tracked.target), Unit: check.Unit,
 			State: result.State, Failures: result.Failures, Output: result.Output, Failure: result.Failure, Untested: result.Untested,

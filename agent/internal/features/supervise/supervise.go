@@ -60,7 +60,7 @@ func Add(h *host.Host, dial checker.Dialer) {
 	h.Add(host.Hooks{Follow: f.checks.follow, Resync: f.joinResync, Hold: f.hold, Describe: f.describe, GuardStart: f.strays.guardStart})
 	h.Add(host.Hooks{Deadline: f.checks.silenceDeadline, Hold: f.checks.holdForStandIn, Describe: f.describeAddresses})
 	h.Add(host.Hooks{Deadline: f.checks.recordDeadline, GuardStart: f.probes.resourceGate})
-	h.Add(host.Hooks{Deadline: f.checks.doubtDeadline, Describe: f.describeSlices})
+	h.Add(host.Hooks{Deadline: f.checks.doubtDeadline, Resync: f.checks.joinResync, Describe: f.describeSlices})
 	h.Add(host.Hooks{Deadline: f.added.deadline, Follow: f.added.follow})
 	servers := &serverPart{feature: f, writer: h.Register.NewKeeper("servers", register.RetryInterval)}
 	h.Add(host.Hooks{Resync: servers.joinResync, Deadline: servers.deadline, Follow: servers.follow})

@@ -67,7 +67,7 @@ func (r *recoveryPart) follow(levels.Instant) {
 		peers = recoveryPeers(r.Roster.Cluster())
 	}
 	takeover.PassOverUnreachable(peers, r.Election.Machine.IsUnheardBy)
-	if source.isUrgent {
+	if source.isUrgent || r.source.isUrgent { // a mark can end a fault that rests on the comparison with that node, and so itself
 		takeover.MarkClaimants(peers, r.claimant)
 	}
 	if !r.hasSent || !reflect.DeepEqual(peers, r.peers) {

@@ -13,7 +13,7 @@ type OutageKind string
 // The kinds of outages.
 const (
 	OutageFailure OutageKind = "failure" // a unit or a component has failed or has not started, or there is no other kind for the cause
-	OutageStopped OutageKind = "stopped" // another program has stopped a unit
+	OutageStopped OutageKind = "stopped" // another program has stopped a unit, or an operator has skipped its start
 	OutageUpgrade OutageKind = "upgrade" // a package manager has stopped a unit, which starts when that has finished
 	OutageCheck   OutageKind = "check"   // a check fails
 	OutagePing    OutageKind = "ping"    // a ping or port check of the node fails, perhaps only because its target is silent
@@ -68,7 +68,7 @@ func (v *View) outageOf(counts func(Target) bool) Outage {
 			stopped = cmp.Or(stopped, outage(OutageStopped, member.Unit+" was stopped, but not by the agent"+advice.DoubtIf(member.IsEndUnseen)))
 		}
 	}
-	if stopped = cmp.Or(stopped, deferred, v.nodeOutage()); stopped.Kind != "" {
+	if stopped = cmp.Or(stopped, deferred, v.skippedOutage(counts), v.nodeOutage()); stopped.Kind != "" {
 		return stopped
 	}
 	var unanswered, doubt Outage
@@ -98,6 +98,22 @@ func (v *View) hasStopBelow(target Target) bool {
 
 		return isBelow && member.Outcome == OutcomeDone && !member.Optional
 	})
+}
+
+// skippedOutage names the first member that an operator has let this master go on without. The recovery leaves it alone, so it has not ended.
+func (v *View) skippedOutage(counts func(Target) bool) Outage {
+	if v.Role != RoleMaster || v.Run != nil {
+		return Outage{}
+	}
+	for i := range v.Members {
+		member := &v.Members[i]
+		isOfMaster := member.Target.Group == RoleMaster.String() || member.Target.Group == Init.String()
+		if member.Outcome == OutcomeFailed && !member.Ended && !member.Optional && isOfMaster && counts(member.Target) {
+			return Outage{Kind: OutageStopped, Node: v.Node, Name: member.Unit, Text: member.Unit + " did not start, and was skipped"}
+		}
+	}
+
+	return Outage{}
 }
 
 // nodeOutage names the first unit of the node that does not run.

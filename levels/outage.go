@@ -100,7 +100,7 @@ func (v *View) hasStopBelow(target Target) bool {
 	})
 }
 
-// skippedOutage names the first member that an operator has let this master go on without. The recovery leaves it alone, so it has not ended.
+// skippedOutage names the first member that an operator has skipped on this master. The recovery leaves it alone, so it has not ended.
 func (v *View) skippedOutage(counts func(Target) bool) Outage {
 	if v.Role != RoleMaster || v.Run != nil {
 		return Outage{}

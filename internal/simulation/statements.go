@@ -10,7 +10,8 @@ import (
 )
 
 // The operator states that a node is off, and stays off until it can reach a node of the cluster. That is false if the node has power,
-// or runs while no cable leads to a running member. Even then the verdict continues unless that node is elected.
+// or runs while no cable leads to a running member. Even then the verdict continues unless that node is elected, or its old tool
+// takes the address.
 
 // absence is what the judge knows of a node that was declared off.
 type absence struct {
@@ -97,7 +98,7 @@ func (m *machine) hasAbsentMajority() bool {
 	return reached > 1 && 2*reached > all
 }
 
-// checkStatement notes whether a node that was declared off is elected while it can reach no member, or has got their record.
+// checkStatement notes whether a node that was declared off takes over while it can reach no member, or has got their record.
 func (o *operator) checkStatement(m *machine) {
 	w := o.world
 	a := m.absence
@@ -114,8 +115,8 @@ func (o *operator) checkStatement(m *machine) {
 		a.cutAt = w.now()
 	}
 	isElected := m.hasLease() || m.savedRecord().Term > a.record.Term && m.state.vote.Master.Node == election.NodeID(m.name)
-	if o.hasLied = isElected && a.cutAt != 0 && w.now()-a.cutAt <= w.judge.calmTime(); o.hasLied {
-		w.log("%s was declared off, and is elected while it can reach no member", m.name)
+	if o.hasLied = (isElected || m.holdsByOldTool()) && a.cutAt != 0 && w.now()-a.cutAt <= w.judge.calmTime(); o.hasLied {
+		w.log("%s was declared off, and takes over while it can reach no member", m.name)
 	} else if member != nil && m.savedRecord() == member.savedRecord() {
 		m.absence = nil
 	}

@@ -1,6 +1,9 @@
 package election
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 const (
 	// observerRounds is how many renewals an observer receives within a lease, so that two may be lost.
@@ -21,7 +24,7 @@ type observers struct {
 	// updatePending reports a change that not all observers have been sent. updateAt is when it may be sent.
 	updatePending bool
 	updateAt      Instant
-	// updateSentAt is when all observers were sent a change in this cycle, or 0.
+	// updateSentAt is when all observers were sent a change, or 0 once it is no longer repeated.
 	updateSentAt Instant
 }
 
@@ -45,9 +48,9 @@ func (m *Machine) countObservers() (count int) {
 	return count
 }
 
-// selectObservers selects the observers for this renewal. A change goes to all of them, and again to those
-// that have not answered by the next renewals of the cycle. Otherwise the observers take turns, because
-// hundreds of replies at once would delay those of the voters. Changes in quick succession are combined.
+// selectObservers selects the observers for this renewal. A change goes to all of them, and for about a lease to those
+// that have not answered it. Otherwise the observers take turns, because hundreds of replies at once would
+// delay those of the voters. Changes in quick succession are combined.
 func (m *Machine) selectObservers() func(Node) bool {
 	all := m.countObservers()
 	if all == 0 {
@@ -60,15 +63,15 @@ func (m *Machine) selectObservers() func(Node) bool {
 	if tells || m.now >= m.cycleEnd {
 		m.cycleEnd = m.now.Add(cycle)
 		m.renewedObservers = 0
-		m.updateSentAt = 0
+		if m.now >= m.updateSentAt.Add(m.config.Lease) || !slices.ContainsFunc(m.config.Nodes, m.missedUpdate) {
+			m.updateSentAt = 0
+		}
 	}
 	passed := min(m.now.Sub(m.cycleEnd-Instant(cycle))+m.config.AnsweredEvery, cycle)
 	upTo := min(all, max(m.renewedObservers+maxObserversPerRenewal, int(int64(all)*int64(passed)/int64(cycle))))
 	if tells {
 		upTo = all
 		m.updatePending = false
-	}
-	if tells {
 		m.updateSentAt = m.now
 		m.updateAt = m.now.Add(min(time.Duration(all)*observerInterval, m.config.RenewEvery))
 	}
@@ -82,14 +85,14 @@ func (m *Machine) selectObservers() func(Node) bool {
 		}
 		at++
 
-		return at >= from && at < upTo || m.missedUpdate(node.ID)
+		return at >= from && at < upTo || m.missedUpdate(node)
 	}
 }
 
 // missedUpdate reports whether an alive observer has not answered the last message to all. The answer to an earlier
 // renewal does not count, although it may arrive later.
-func (m *Machine) missedUpdate(id NodeID) bool {
+func (m *Machine) missedUpdate(node Node) bool {
 	isAnswerDue := m.updateSentAt != 0 && m.now > m.updateSentAt
 
-	return isAnswerDue && m.answers[id].from < m.updateSentAt && m.alive(id, 3*m.config.Lease)
+	return isAnswerDue && m.isObserver(node) && m.answers[node.ID].from < m.updateSentAt && m.alive(node.ID, 3*m.config.Lease)
 }

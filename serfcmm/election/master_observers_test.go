@@ -188,6 +188,30 @@ func TestProgressIsSentToAllObserversAtOnce(t *testing.T) {
 	}
 }
 
+// Goal: a few lost packets do not leave an observer behind for seconds, and a deaf one does not raise the traffic for good.
+// Method: the only observer stops answering before a new level. Its renewals are counted in the next two leases.
+func TestChangeIsRepeatedForALease(t *testing.T) {
+	t.Parallel()
+	m, now := masterWithObservers(1)
+	a := &observerSet{m: m, deaf: map[NodeID]bool{}, told: map[NodeID]Progress{}}
+	countInLease := func() (count int) {
+		for end := now.Add(m.config.Lease); now < end; count += a.asked {
+			now = a.step(now, Ticked{})
+		}
+
+		return count
+	}
+	countInLease()
+	a.deaf["m1"] = true
+	now = a.step(now, ProgressChanged{Progress: Progress{Started: true}})
+	if got, want := countInLease(), int(m.config.Lease/m.config.RenewEvery)-1; got < want {
+		t.Errorf("first lease: %d renewals, want at least %d", got, want)
+	}
+	if got := countInLease(); got > observerRounds {
+		t.Errorf("second lease: %d renewals, want at most %d", got, observerRounds)
+	}
+}
+
 // Goal: an observer that does not know the name of a voter asks the nodes that may vote, and not hundreds of other
 // observers every second for as long as that voter is off.
 // Method: a new observer receives renewals for a minute. n2 answers it, and n3 is off.

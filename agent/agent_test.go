@@ -441,6 +441,36 @@ func TestFailedMemberIsReportedAndRestarted(t *testing.T) {
 	})
 }
 
+// TestSkippedMemberIsDownUntilItRuns checks that the status follows a skipped service that systemctl starts, and that the agent
+// restarts it only from then on.
+func TestSkippedMemberIsDownUntilItRuns(t *testing.T) {
+	runTest(t, func(w *testEnv) {
+		w.config.Levels.Sequences[levels.Init].OnFailure = levels.PolicyHold
+		w.config.Levels.Sequences[levels.Promote].OnFailure = levels.PolicyHold
+		w.addMember("master-1", "web.service")
+		w.failing["web.service"] = 1
+		w.ended["web.service"] = "exit status 1"
+		r := w.startAgent()
+		w.waitStatus("the hold", func(s *levels.Status) bool { return s.Run != nil && s.Run.Phase == levels.PhaseHeld })
+		if err := r.agent.Skip(w.t.Context(), levels.Init); err != nil {
+			t.Fatal(err)
+		}
+		w.waitUp()
+		synctest.Sleep(3 * resync.IdleInterval)
+		w.waitStatus("the outage", func(s *levels.Status) bool { return s.Impairment() == "web.service did not start, and was skipped" })
+		if w.starts["web.service"] != 1 {
+			t.Errorf("web.service was started %d times, want no start after the skip", w.starts["web.service"])
+		}
+		w.set(func() { delete(w.ended, "web.service") })
+		w.changed <- struct{}{}
+		w.waitStatus("the end of the outage", func(s *levels.Status) bool { return s.Impairment() == "" })
+		w.set(func() { w.ended["web.service"] = "killed by signal 9" })
+		w.changed <- struct{}{}
+		w.waitStatus("the restart", func(*levels.Status) bool { return strings.Contains(w.serviceLog(), "start web.service") })
+		r.end()
+	})
+}
+
 // TestSyncStartsAUnitThatHasJustStopped checks that a sync does not depend on the signal of a stop.
 func TestSyncStartsAUnitThatHasJustStopped(t *testing.T) {
 	runTest(t, func(w *testEnv) {

@@ -189,7 +189,7 @@ func (l *loop) applyEnded(found resyncResult) {
 		l.Resync.Request()
 	default:
 		l.stops = nil
-		if !sameEnded(found.Ended, l.View.EndedMembers, found.synced) {
+		if !sameEnded(found.Ended, l.View.EndedMembers, found.synced) || l.Levels.HasSkippedUnits() {
 			l.Push(machine.MembersEnded{Members: found.Ended, DuringSync: found.wasSyncing, Synced: found.synced})
 		}
 	}

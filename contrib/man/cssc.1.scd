@@ -611,7 +611,7 @@ conf.d or in a list of inline tables, and without *--force* if a node's cssc.tom
 	promote* makes it available for a role again immediately. It also clears the mark of a service that did not start there.
 
 *cssc sequence skip* [_SEQUENCE_]
-	Continue a held run without the failed participants. Without a held run, *skip demote* ends the
+	Continue a held run without the failed participants. A master keeps its role, and its status fails until a skipped service runs. Without a held run, *skip demote* ends the
 	demote calls that scripts owe on this node.
 
 *cssc sequence abort* [_SEQUENCE_]

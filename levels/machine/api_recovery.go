@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cssc-ha/cssc/internal/base/lists"
 	"github.com/cssc-ha/cssc/levels"
 	"github.com/cssc-ha/cssc/levels/internal/layout"
 )
@@ -53,8 +54,12 @@ func (m *Machine) ObservedUnits() []string {
 		return nil
 	}
 
-	return m.supervision().Observed()
+	return lists.Union(m.supervision().Observed(), m.supervision().Skipped())
 }
+
+// HasSkippedUnits reports whether an operator has skipped one of ObservedUnits. The view does not list its end, so the machine needs
+// every MembersEnded.
+func (m *Machine) HasSkippedUnits() bool { return len(m.supervision().Skipped()) > 0 }
 
 // StartedInRun returns the started units while ObservedUnits is nil for a run, sorted. The run may be stopping some of them.
 func (m *Machine) StartedInRun() []string {

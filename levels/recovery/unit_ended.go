@@ -26,7 +26,7 @@ func (s *Units) WithoutSynced(members []levels.Member, unread map[string]bool, w
 // ObserveEnded replaces the ended members, except for the unread ones, and returns the new failures.
 func (s *Supervision) ObserveEnded(members []levels.Member, unread map[string]bool) (failed []levels.MemberView) {
 	ended := s.keptEnded(members, unread)
-	members = s.observeStops(members)
+	members = s.observeStops(s.observeSkipped(members, unread))
 	for _, target := range layout.Sorted(s.Targets.Active) {
 		for _, member := range members {
 			u := s.of(member.Unit)
@@ -48,6 +48,33 @@ func (s *Supervision) ObserveEnded(members []levels.Member, unread map[string]bo
 	s.replaceEnded(ended)
 
 	return failed
+}
+
+// Skipped returns the members whose failed start an operator has skipped, sorted. They have not ended, so the recovery leaves them alone.
+func (s *Supervision) Skipped() []string {
+	return s.names(func(u *unit) bool {
+		targets := s.Targets.ActiveOf(u.name)
+		hasFailed := func(target levels.Target) bool { return u.outcomes[target].Outcome == levels.OutcomeFailed }
+
+		return slices.ContainsFunc(targets, hasFailed) && !slices.ContainsFunc(targets, u.isObserved)
+	})
+}
+
+// observeSkipped counts a skipped member as started once something else has started it. It returns the inactive members without the
+// skipped ones.
+func (s *Supervision) observeSkipped(inactive []levels.Member, unread map[string]bool) []levels.Member {
+	for _, name := range s.Skipped() {
+		others := lists.Without(inactive, func(member levels.Member) bool { return member.Unit == name })
+		if len(others) == len(inactive) && !unread[name] {
+			s.ClearFailedStart(name)
+			for _, target := range s.Targets.ActiveOf(name) {
+				s.SetOutcome(target, levels.Member{Unit: name, Outcome: levels.OutcomeAlready})
+			}
+		}
+		inactive = others
+	}
+
+	return inactive
 }
 
 // noteNewFailure tells a unit that has not come up from one that has run until somebody ended it, however briefly.

@@ -1,8 +1,9 @@
 package election
 
 import (
-	"slices"
 	"time"
+
+	"github.com/cssc-ha/cssc/internal/base/lists"
 )
 
 const (
@@ -48,9 +49,9 @@ func (m *Machine) countObservers() (count int) {
 	return count
 }
 
-// selectObservers selects the observers for this renewal. A change goes to all of them, and for about a lease to those
-// that have not answered it. Otherwise the observers take turns, because hundreds of replies at once would
-// delay those of the voters. Changes in quick succession are combined.
+// selectObservers selects the observers for this renewal. A change goes to all of them, and again to those that have not
+// answered it: until the cycle ends, and for about a lease if they are few. Otherwise the observers take turns, because
+// hundreds of replies at once would delay those of the voters. Changes in quick succession are combined.
 func (m *Machine) selectObservers() func(Node) bool {
 	all := m.countObservers()
 	if all == 0 {
@@ -63,7 +64,8 @@ func (m *Machine) selectObservers() func(Node) bool {
 	if tells || m.now >= m.cycleEnd {
 		m.cycleEnd = m.now.Add(cycle)
 		m.renewedObservers = 0
-		if m.now >= m.updateSentAt.Add(m.config.Lease) || !slices.ContainsFunc(m.config.Nodes, m.missedUpdate) {
+		missed := lists.Count(m.config.Nodes, m.missedUpdate) // many of them mean an overload, which repeats would make worse
+		if missed == 0 || missed > maxObserversPerRenewal || m.now >= m.updateSentAt.Add(m.config.Lease) {
 			m.updateSentAt = 0
 		}
 	}

@@ -188,27 +188,33 @@ func TestProgressIsSentToAllObserversAtOnce(t *testing.T) {
 	}
 }
 
-// Goal: a few lost packets do not leave an observer behind for seconds, and a deaf one does not raise the traffic for good.
-// Method: the only observer stops answering before a new level. Its renewals are counted in the next two leases.
-func TestChangeIsRepeatedForALease(t *testing.T) {
+// Goal: a few lost packets do not leave an observer behind for seconds. Deaf observers do not raise the traffic for good, and many of
+// them not beyond one cycle.
+// Method: all of 1 or 300 observers stop answering before a new level. Their renewals are counted in the next two leases.
+func TestChangeIsRepeatedToFewObserversForALease(t *testing.T) {
 	t.Parallel()
-	m, now := masterWithObservers(1)
-	a := &observerSet{m: m, deaf: map[NodeID]bool{}, told: map[NodeID]Progress{}}
-	countInLease := func() (count int) {
-		for end := now.Add(m.config.Lease); now < end; count += a.asked {
-			now = a.step(now, Ticked{})
-		}
+	for _, observers := range []int{1, 300} {
+		m, now := masterWithObservers(observers)
+		a := &observerSet{m: m, deaf: map[NodeID]bool{}, told: map[NodeID]Progress{}}
+		countInLease := func() int {
+			count := 0
+			for end := now.Add(m.config.Lease); now < end; count += a.asked {
+				now = a.step(now, Ticked{})
+			}
 
-		return count
-	}
-	countInLease()
-	a.deaf["m1"] = true
-	now = a.step(now, ProgressChanged{Progress: Progress{Started: true}})
-	if got, want := countInLease(), int(m.config.Lease/m.config.RenewEvery)-1; got < want {
-		t.Errorf("first lease: %d renewals, want at least %d", got, want)
-	}
-	if got := countInLease(); got > observerRounds {
-		t.Errorf("second lease: %d renewals, want at most %d", got, observerRounds)
+			return count / observers
+		}
+		countInLease()
+		for _, node := range m.config.Nodes {
+			a.deaf[node.ID] = m.isObserver(node)
+		}
+		now = a.step(now, ProgressChanged{Progress: Progress{Started: true}})
+		if got, all := countInLease(), int(m.config.Lease/m.config.RenewEvery)-1; (got >= all) != (observers == 1) {
+			t.Errorf("%d observers, first lease: %d renewals for each, want %d only for a single one", observers, got, all)
+		}
+		if got := countInLease(); got > observerRounds {
+			t.Errorf("%d observers, second lease: %d renewals for each, want at most %d", observers, got, observerRounds)
+		}
 	}
 }
 

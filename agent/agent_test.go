@@ -461,7 +461,11 @@ func TestSkippedMemberIsDownUntilItRuns(t *testing.T) {
 		if w.starts["web.service"] != 1 {
 			t.Errorf("web.service was started %d times, want no start after the skip", w.starts["web.service"])
 		}
-		w.set(func() { delete(w.ended, "web.service") })
+		w.set(func() { delete(w.ended, "web.service") }) // an on-demand service that is starting has neither ended nor become active
+		w.changed <- struct{}{}
+		synctest.Sleep(resync.IdleInterval)
+		w.waitStatus("the outage during the start", func(s *levels.Status) bool { return s.Impairment() != "" })
+		w.set(func() { w.active["web.service"] = w.now() })
 		w.changed <- struct{}{}
 		w.waitStatus("the end of the outage", func(s *levels.Status) bool { return s.Impairment() == "" })
 		w.set(func() { w.ended["web.service"] = "killed by signal 9" })

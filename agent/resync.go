@@ -26,6 +26,7 @@ func (l *loop) startResync(levels.Instant) {
 	known := l.Units.Members
 	query := &resync.Query{IsFirst: !l.Startup.AcceptsRequests, Tasks: l.Units.Begun, Marker: activeconfig.Marker(c)}
 	query.Expected, query.Observed = l.expected()
+	query.Skipped = l.Levels.SkippedUnits()
 	query.Started = l.Levels.StartedInRun()
 	if changes := l.Levels.PrimaryChanges(); changes != l.primaryChanges { // a client may exit whenever it loses its server
 		l.primaryChanges = changes
@@ -189,8 +190,8 @@ func (l *loop) applyEnded(found resyncResult) {
 		l.Resync.Request()
 	default:
 		l.stops = nil
-		if !sameEnded(found.Ended, l.View.EndedMembers, found.synced) || l.Levels.HasSkippedUnits() {
-			l.Push(machine.MembersEnded{Members: found.Ended, DuringSync: found.wasSyncing, Synced: found.synced})
+		if !sameEnded(found.Ended, l.View.EndedMembers, found.synced) || len(found.Running) > 0 {
+			l.Push(machine.MembersEnded{Members: found.Ended, DuringSync: found.wasSyncing, Synced: found.synced, Running: found.Running})
 		}
 	}
 }

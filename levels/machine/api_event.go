@@ -135,10 +135,12 @@ type (
 	// unit was stopped on request. A unit in a restart loop has failed too, and one that systemd is
 	// restarting has the outcome waiting. It replaces the previous list. If it was read during a
 	// sync, it says nothing about Synced, which are the Machine.SyncedUnits of that time.
+	// Running are those of Machine.SkippedUnits that are active.
 	MembersEnded struct {
 		Members    []levels.Member
 		DuringSync bool     `json:",omitempty"`
 		Synced     []string `json:",omitempty"`
+		Running    []string `json:",omitempty"`
 	}
 	// TargetLost reports that a lasting target went down although the agent did not stop it.
 	TargetLost struct{ Target levels.Target }

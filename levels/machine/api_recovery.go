@@ -54,12 +54,12 @@ func (m *Machine) ObservedUnits() []string {
 		return nil
 	}
 
-	return lists.Union(m.supervision().Observed(), m.supervision().Skipped())
+	return lists.Union(m.supervision().Observed(), m.SkippedUnits())
 }
 
-// HasSkippedUnits reports whether an operator has skipped one of ObservedUnits. The view does not list its end, so the machine needs
-// every MembersEnded.
-func (m *Machine) HasSkippedUnits() bool { return len(m.supervision().Skipped()) > 0 }
+// SkippedUnits returns those of ObservedUnits whose failed start an operator has skipped, sorted. They do not belong in
+// MembersEnded.Members.
+func (m *Machine) SkippedUnits() []string { return m.supervision().Skipped() }
 
 // StartedInRun returns the started units while ObservedUnits is nil for a run, sorted. The run may be stopping some of them.
 func (m *Machine) StartedInRun() []string {

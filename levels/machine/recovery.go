@@ -102,6 +102,9 @@ func (m *Machine) observeEnded(ev MembersEnded) {
 	if !m.isAtRest() || m.state.Sync != nil && !ev.DuringSync {
 		return // the units may have changed since they were read
 	}
+	for _, unit := range ev.Running {
+		m.supervision().EndSkip(unit)
+	}
 	unread := m.state.Sync.units(m.targets)
 	for _, unit := range ev.Synced {
 		unread[unit] = true

@@ -26,7 +26,7 @@ func (s *Units) WithoutSynced(members []levels.Member, unread map[string]bool, w
 // ObserveEnded replaces the ended members, except for the unread ones, and returns the new failures.
 func (s *Supervision) ObserveEnded(members []levels.Member, unread map[string]bool) (failed []levels.MemberView) {
 	ended := s.keptEnded(members, unread)
-	members = s.observeStops(s.observeSkipped(members, unread))
+	members = s.observeStops(members)
 	for _, target := range layout.Sorted(s.Targets.Active) {
 		for _, member := range members {
 			u := s.of(member.Unit)
@@ -60,21 +60,12 @@ func (s *Supervision) Skipped() []string {
 	})
 }
 
-// observeSkipped counts a skipped member as started once something else has started it. It returns the inactive members without the
-// skipped ones.
-func (s *Supervision) observeSkipped(inactive []levels.Member, unread map[string]bool) []levels.Member {
-	for _, name := range s.Skipped() {
-		others := lists.Without(inactive, func(member levels.Member) bool { return member.Unit == name })
-		if len(others) == len(inactive) && !unread[name] {
-			s.ClearFailedStart(name)
-			for _, target := range s.Targets.ActiveOf(name) {
-				s.SetOutcome(target, levels.Member{Unit: name, Outcome: levels.OutcomeAlready})
-			}
-		}
-		inactive = others
+// EndSkip counts a skipped member as started, because something else has started it.
+func (s *Supervision) EndSkip(name string) {
+	s.ClearFailedStart(name)
+	for _, target := range s.Targets.ActiveOf(name) {
+		s.SetOutcome(target, levels.Member{Unit: name, Outcome: levels.OutcomeAlready})
 	}
-
-	return inactive
 }
 
 // noteNewFailure tells a unit that has not come up from one that has run until somebody ended it, however briefly.

@@ -38,6 +38,8 @@ type Query struct {
 	// Observed are the units that should be active, and Ended those of them that are not.
 	Observed []string
 	Ended    []levels.Member
+	// Skipped are left out of Ended, and Running are those of them that are active.
+	Skipped, Running []string
 	// Started replaces Observed during a run, and EndedInRun are those of them that are not active.
 	Started    []string
 	EndedInRun []levels.Member
@@ -117,6 +119,9 @@ func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Dur
 		q.Ended = q.endedOf(q.Observed)
 		q.Clients.Starts = units.Starts(ctx, q.Clients.Units)
 	}
+	if q.Err == nil && len(q.Skipped) > 0 {
+		q.querySkipped(ctx, units)
+	}
 	if q.Err == nil {
 		q.FailedReload = units.FailedReload(ctx, q.Observed)
 		q.SliceUses, q.Err = units.SliceUses(ctx, MemberUnits(q.Members))
@@ -124,6 +129,17 @@ func (q *Query) queryUnits(ctx context.Context, units port.Units, limit time.Dur
 	if q.Err == nil && len(q.Reporters) > 0 {
 		q.Reported, _ = units.StatusTexts(ctx, q.Reporters) // the next resync tries again
 	}
+}
+
+// querySkipped needs more than Ended, which does not list a oneshot or an on-demand service while it starts.
+func (q *Query) querySkipped(ctx context.Context, units port.Units) {
+	active, _ := units.Active(ctx, q.Skipped) // the next resync tries again
+	q.Running = lists.Filter(q.Skipped, func(unit string) bool {
+		_, isActive := active[unit]
+
+		return isActive && len(q.endedOf([]string{unit})) == 0
+	})
+	q.Ended = lists.Without(q.Ended, func(m levels.Member) bool { return slices.Contains(q.Skipped, m.Unit) })
 }
 
 func (q *Query) endedOf(units []string) []levels.Member {

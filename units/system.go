@@ -8,6 +8,7 @@ import (
 	"math"
 	"os"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/godbus/dbus/v5"
@@ -19,6 +20,7 @@ import (
 const (
 	loginName    = "org.freedesktop.login1"
 	loginManager = loginName + ".Manager"
+	loginUnit    = "systemd-logind.service"
 
 	// inhibitInterval is the interval between attempts to take a missing inhibitor.
 	inhibitInterval = time.Second
@@ -331,7 +333,9 @@ func (s *System) End(ctx context.Context, mode levels.Mode, report func(step str
 // EndAtOnce is End without logind, and so waits for no inhibitor.
 func (s *System) EndAtOnce(ctx context.Context, mode levels.Mode, report func(step string, err error)) error {
 	if isPreparing, _ := s.PreparingForShutdown(ctx); isPreparing { // its own reboot would race with this power-off
-		_ = s.step(ctx, targetTimeout, managerRequest("StopUnit", "systemd-logind.service", "replace"))
+		// The stop job may run late, and only keeps systemd from restarting logind.
+		_ = s.step(ctx, targetTimeout, managerRequest("StopUnit", loginUnit, "replace"))
+		_ = s.step(ctx, targetTimeout, managerRequest("KillUnit", loginUnit, "main", int32(syscall.SIGKILL)))
 	}
 
 	return s.end(ctx, mode, report, false)

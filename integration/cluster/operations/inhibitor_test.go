@@ -12,11 +12,14 @@ import (
 // TestForeignInhibitorIsNamedAndForceEndsTheWait
 //
 // Goal: a reboot waits for another program's inhibitor, the status and doctor name that program, and a forced shutdown does not wait.
+// Method: logind stops late, as under load, so that it could still begin the reboot when the power-off ends the other program.
 func TestForeignInhibitorIsNamedAndForceEndsTheWait(t *testing.T) {
 	t.Parallel()
 	c := harness.NewCluster(t, 3, harness.CalmLease)
 	roles := c.WaitStable()
 	spare := c.Spares(roles)[0]
+	spare.WriteFile(t, "/etc/systemd/system/systemd-logind.service.d/late.conf", "[Service]\nExecStop=/bin/sleep 2\n")
+	spare.Run(t, "systemctl", "daemon-reload")
 	for _, node := range []*lab.Node{spare, roles.Master} {
 		node.Run(t, "systemd-run", "systemd-inhibit", "--what=shutdown", "--mode=delay", "--who=guests", "sleep", "infinity")
 		harness.AwaitSuccess(t, node, "cssc doctor | grep 'inhibitor of guests'")

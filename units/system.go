@@ -330,12 +330,15 @@ func (s *System) End(ctx context.Context, mode levels.Mode, report func(step str
 	return s.end(ctx, mode, report, true)
 }
 
-// EndAtOnce is End without logind, and so waits for no inhibitor.
+// EndAtOnce is End without logind, and so waits for no inhibitor. It ends logind first, whose pending or scheduled reboot would race with
+// a power-off.
 func (s *System) EndAtOnce(ctx context.Context, mode levels.Mode, report func(step string, err error)) error {
-	if isPreparing, _ := s.PreparingForShutdown(ctx); isPreparing { // its own reboot would race with this power-off
-		// The stop job may run late, and only keeps systemd from restarting logind.
-		_ = s.step(ctx, targetTimeout, managerRequest("StopUnit", loginUnit, "replace"))
-		_ = s.step(ctx, targetTimeout, managerRequest("KillUnit", loginUnit, "main", int32(syscall.SIGKILL)))
+	for _, r := range []request{
+		{loginObject(), loginManager + ".CancelScheduledShutdown", nil}, // a new logind would load it
+		managerRequest("StopUnit", loginUnit, "replace"),                // the job may run late, but keeps systemd from restarting it
+		managerRequest("KillUnit", loginUnit, "main", int32(syscall.SIGKILL)),
+	} {
+		_ = s.step(ctx, loginTimeout, r)
 	}
 
 	return s.end(ctx, mode, report, false)

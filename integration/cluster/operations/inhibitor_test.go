@@ -38,6 +38,25 @@ func TestForeignInhibitorIsNamedAndForceEndsTheWait(t *testing.T) {
 	}
 }
 
+// TestScheduledRebootDoesNotReplaceAForcedPowerOff
+//
+// Goal: a power-off that passes an inhibitor stays one, although a scheduled reboot falls due while the units stop.
+func TestScheduledRebootDoesNotReplaceAForcedPowerOff(t *testing.T) {
+	t.Parallel()
+	c := harness.NewCluster(t, 3, harness.CalmLease)
+	c.WaitStable()
+	node := c.Members()[1] // it has the newer systemd, in which the reboot would win
+	node.Run(t, "systemd-run", "-p", "After=systemd-logind.service", "-p", "ExecStop=/bin/sleep 5", "sleep", "infinity")
+	node.Run(t, "systemd-run", "systemd-inhibit", "--what=shutdown", "--mode=delay", "--who=guests", "sleep", "infinity")
+	harness.AwaitSuccess(t, node, "cssc doctor | grep 'inhibitor of guests'")
+	c.Fault("a forced power-off just before a scheduled reboot")
+	_, _, _ = node.Exec("sh", "-c", "busctl call org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager "+
+		"ScheduleShutdown st reboot $(($(date +%s%6N) + 3000000)) && cssc shutdown --poweroff --force --yes") // the node may end first
+	if exit := node.WaitExitWithin(t, harness.SettleLimit); exit != lab.PoweredOff {
+		t.Errorf("%s %v, want it powered off", node.Name, exit)
+	}
+}
+
 // TestInhibitorOfAUserIsNotTakenForOurs
 //
 // Goal: doctor names a user's inhibitor that has the name of the agent's, and a forced shutdown does not wait for it.
